@@ -9,12 +9,12 @@ import { ThemeSwitch } from './components/theme-switch.tsx';
 import { Toasts } from './components/toasts.tsx';
 import { pathPrefix } from './connection/base-url.ts';
 import { BrokerBanner } from './connection/broker-banner.tsx';
-import { HealthContext, usePolledHealth } from './connection/health.tsx';
+import { usePolledHealth } from './connection/health.tsx';
 import iconUrl from './icon.svg';
 import { LoginDialog } from './login/login-dialog.tsx';
 import { UserMenu } from './login/user-menu.tsx';
 import { Link, navigate, type PageProps, useLocation } from './router.tsx';
-import { type Server, ServerContext, useServer } from './server.ts';
+import { HealthContext, type Server, ServerContext, useServer } from './server.ts';
 
 interface Page {
   /** The name of the page. It is the first part of the page's path, and also the name of its icon. */
@@ -69,7 +69,7 @@ export function App(): JSX.Element {
 }
 
 function Shell({ page, parts, isUnknown }: { page: Page | undefined; parts: readonly string[]; isUnknown: boolean }): JSX.Element {
-  const { data: health, error } = usePolledHealth();
+  const health = usePolledHealth();
   return (
     <div class="shell">
       <a class="skip-link" href="#content">
@@ -78,7 +78,7 @@ function Shell({ page, parts, isUnknown }: { page: Page | undefined; parts: read
       <Sidebar current={page} />
       <main id="content" tabIndex={-1}>
         <HealthContext.Provider value={health}>
-          <BrokerBanner error={error} />
+          <BrokerBanner />
           {page !== undefined && <LoadedPage key={page.name} page={page} parts={parts} />}
           <OpenedDialog />
         </HealthContext.Provider>

@@ -1,6 +1,6 @@
 /** Formats numbers and times in the same way on all pages. */
 
-import { formatBytes, pluralize } from '#text';
+import { formatBytes, formatRecordBound, pluralize } from '#text';
 
 const counts = new Intl.NumberFormat('en');
 
@@ -36,6 +36,11 @@ export function formatTime(timestampMs: number | string): string {
   const two = (value: number) => String(value).padStart(2, '0');
   const day = `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
   return `${day} ${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}.${String(date.getMilliseconds()).padStart(3, '0')}`;
+}
+
+/** Formats a difference of offsets: `up to 1,001 records`. It is null while a partition has no leader. */
+export function formatMaxRecords(offsets: number | string | null | undefined): string {
+  return offsets === null || offsets === undefined ? 'an unknown number of records' : formatRecordBound(Number(offsets), formatCount);
 }
 
 /** Formats a count with its noun: `1 topic`, `2,000 topics`. */

@@ -44,7 +44,7 @@ test.skipIf(!hasChromium)(
     await expect(producer.send({ topic: 'small', messages: [{ value: 'x'.repeat(1000) }] })).rejects.toThrow(/too large|larger/);
 
     const shown = problem(page, 'The message is too large');
-    await shown.getByText('Raise max.message.bytes of topic small').waitFor();
+    await shown.getByText(/^The broker's reason: .*max.message.bytes/).waitFor();
     expect(await shown.textContent()).toContain(clientId);
     const row = page.getByRole('row').filter({ hasText: clientId });
     await row.getByText('Produce').first().click();

@@ -18,8 +18,10 @@ export class ConsoleBrowser implements AsyncDisposable {
     this.#browser = browser;
   }
 
-  static async launch(): Promise<ConsoleBrowser> {
-    return new ConsoleBrowser(await chromium.launch({ executablePath: chromiumPath, args: chromiumArguments, handleSIGTERM: false }));
+  static async launch(extraArguments: readonly string[] = []): Promise<ConsoleBrowser> {
+    return new ConsoleBrowser(
+      await chromium.launch({ executablePath: chromiumPath, args: [...chromiumArguments, ...extraArguments], handleSIGTERM: false }),
+    );
   }
 
   /**

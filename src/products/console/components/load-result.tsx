@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
+import { useContext } from 'preact/hooks';
 import { KafkaHttpError } from '#http/client/index.ts';
-import { useHealth } from '../connection/health.tsx';
-import { useServer } from '../server.ts';
+import { HealthContext, useHealth, useServer } from '../server.ts';
 import { ErrorNotice } from './error-notice.tsx';
 
 export function hasCode(error: Error | undefined, code: string): boolean {
@@ -29,12 +29,15 @@ export interface LoadResultProps {
 /** Shows why a page has nothing to show: its data is loading, empty or forbidden, or the request has failed. */
 export function LoadResult({ data, error, what, needs, empty, retry }: LoadResultProps): ComponentChildren {
   const user = useServer()?.user ?? 'This client';
+  const hasBanner = useContext(HealthContext).error !== undefined;
   if (isForbidden(error))
     return (
       <p class="empty" data-state="forbidden">
         {user} cannot see the {what}. {needs === undefined ? error!.message : `An ACL must allow ${needs}.`}
       </p>
     );
+  // The banner already says why no request succeeds.
+  if (error !== undefined && hasBanner) return <p class="muted">Cannot load the {what}.</p>;
   if (error !== undefined) return <ErrorNotice error={error} retry={retry} />;
   if (data === undefined) return <Loading what={what} />;
   return showEmpty(empty);

@@ -1,21 +1,13 @@
-import { createContext, type JSX } from 'preact';
-import { useContext } from 'preact/hooks';
+import type { JSX } from 'preact';
 import { type Loaded, statusApi, useLoad } from '../api.ts';
 import { WithCode } from '../components/with-code.tsx';
 import { Link, pathOf } from '../router.tsx';
+import { type Health, useHealth } from '../server.ts';
 import { checkConnection, connectedBrokers, returnToOwnBroker } from './connection.ts';
 
-export type Health = Awaited<ReturnType<typeof statusApi.getHealth>>;
 type Problem = Health['problems'][number];
 
 const intervalMs = 3_000;
-
-export const HealthContext = createContext<Health | undefined>(undefined);
-
-/** The cluster's health as the brokers report it. Undefined while the health is unknown, because pages must not show a stale status. */
-export function useHealth(): Health | undefined {
-  return useContext(HealthContext);
-}
 
 /** Polls the cluster's health, and keeps the page connected to a broker that responds. */
 export function usePolledHealth(): Loaded<Health> {
@@ -26,8 +18,7 @@ export function usePolledHealth(): Loaded<Health> {
     if (own !== undefined && own !== current && !isDown(health, own.id)) await returnToOwnBroker();
     return health;
   };
-  const loaded = useLoad(load, [], { everyMs: intervalMs });
-  return loaded.error === undefined ? loaded : { ...loaded, data: undefined };
+  return useLoad(load, [], { everyMs: intervalMs });
 }
 
 export function isDown(health: Health | undefined, id: number): boolean {
@@ -58,7 +49,10 @@ export function Problems({ level }: { level: 'warn' | 'fail' }): JSX.Element | n
             <strong>
               <WithCode text={problem.text} />
             </strong>{' '}
-            <WithCode text={problem.advice?.replaceAll('HOST:PORT', window.location.host) ?? ''} /> <DetailsLink problem={problem} />
+            <WithCode
+              text={problem.advice?.replaceAll('HOST:PORT', new URL(connectedBrokers().current?.origin ?? window.location.href).host) ?? ''}
+            />{' '}
+            <DetailsLink problem={problem} />
           </li>
         ))}
       </ul>

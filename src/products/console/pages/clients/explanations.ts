@@ -10,8 +10,8 @@ export interface ErrorDetails {
 
 export interface Explanation {
   readonly title: string;
-  /** Meaning of the error, and how to fix it. */
-  readonly text: string;
+  /** What holds for each error with this code. Never a guess at the cause: only the broker's message names that. */
+  readonly text?: string;
   /** Whether clients handle the error themselves, so that it only matters if it keeps happening. */
   readonly isTemporary?: boolean;
 }
@@ -39,22 +39,15 @@ const coordinatorMoved: Explanation = {
   text: 'The client retries until the coordinator has loaded its groups. If this keeps happening, check whether brokers are down.',
   isTemporary: true,
 };
-const tooFewReplicas: Explanation = {
-  title: 'There are not enough in-sync replicas',
-  text: 'The topic has fewer in-sync replicas than min.insync.replicas. Start the brokers that are down.',
-};
+const tooFewReplicas: Explanation = { title: 'There are not enough in-sync replicas' };
 const removedMember = ({ group = 'its group' }: ErrorDetails): Explanation => ({
-  title: `The consumer was removed from ${group}`,
-  text: 'It polled or sent heartbeats too late, and must rejoin. Lower max.poll.records, or raise max.poll.interval.ms.',
+  title: `The consumer is not a current member of ${group}`,
 });
 const fencedProducer: Explanation = {
-  title: 'Another producer has fenced this one',
-  text: 'Two producers use the same transactional.id. Give each running instance its own.',
+  title: 'The producer was fenced',
+  text: 'A producer is fenced if its transaction timed out or was aborted, or if a newer producer takes over its transactional.id.',
 };
-const messageTooLarge = ({ topic }: ErrorDetails): Explanation => ({
-  title: 'The message is too large',
-  text: `Raise max.message.bytes of ${topic === undefined ? 'the topic' : `topic ${topic}`}, compress the records, or send smaller ones.`,
-});
+const messageTooLarge: Explanation = { title: 'The message is too large' };
 const missingTopic = ({ topic, topicExists }: ErrorDetails): Explanation =>
   topicExists
     ? {
@@ -70,10 +63,7 @@ const missingTopic = ({ topic, topicExists }: ErrorDetails): Explanation =>
 const explanations: Readonly<Record<string, Explanation | ((details: ErrorDetails) => Explanation)>> = {
   UNKNOWN_TOPIC_OR_PARTITION: missingTopic,
   UNKNOWN_TOPIC_ID: missingTopic,
-  INVALID_TOPIC_EXCEPTION: {
-    title: 'The topic name is not valid',
-    text: 'Use 1 to 249 letters, digits, dots, underscores and hyphens.',
-  },
+  INVALID_TOPIC_EXCEPTION: { title: 'The topic name is not valid' },
   TOPIC_ALREADY_EXISTS: ({ topic }) => ({
     title: `Topic ${topic ?? ''} already exists`,
     text: 'The client tried to create it. Use the existing topic, or another name.',
@@ -91,7 +81,7 @@ const explanations: Readonly<Record<string, Explanation | ((details: ErrorDetail
   COORDINATOR_NOT_AVAILABLE: coordinatorMoved,
   REBALANCE_IN_PROGRESS: ({ group }) => ({
     title: `${group === undefined ? 'The group' : `Group ${group}`} is rebalancing`,
-    text: 'Members rejoin and then continue. If the rebalance never ends, a member takes too long between polls. Lower max.poll.records, or raise max.poll.interval.ms.',
+    text: 'Members rejoin and then continue.',
     isTemporary: true,
   }),
   TOPIC_AUTHORIZATION_FAILED: (details) => ({
@@ -116,19 +106,13 @@ const explanations: Readonly<Record<string, Explanation | ((details: ErrorDetail
     text: 'Set sasl.mechanism in the client to one that the listener enables, such as SCRAM-SHA-512.',
   },
   ILLEGAL_SASL_STATE: {
-    title: 'The client uses SASL, but the listener does not',
-    text: 'Set security.protocol in the client to PLAINTEXT, or to SSL if the listener uses TLS. Or connect to a listener with SASL.',
+    title: 'The listener did not expect this SASL request',
+    text: 'security.protocol of the client must match the listener.',
   },
   MESSAGE_TOO_LARGE: messageTooLarge,
   RECORD_LIST_TOO_LARGE: messageTooLarge,
-  INVALID_RECORD: {
-    title: 'The broker rejected a record',
-    text: 'A topic with cleanup.policy=compact accepts only records with a key.',
-  },
-  INVALID_TIMESTAMP: {
-    title: 'The timestamp of a record is not valid',
-    text: 'Check the clock of the client, and message.timestamp.after.max.ms of the topic.',
-  },
+  INVALID_RECORD: { title: 'The broker rejected a record' },
+  INVALID_TIMESTAMP: { title: 'The timestamp of a record is not valid' },
   NOT_ENOUGH_REPLICAS: tooFewReplicas,
   NOT_ENOUGH_REPLICAS_AFTER_APPEND: tooFewReplicas,
   OFFSET_OUT_OF_RANGE: {
@@ -139,29 +123,14 @@ const explanations: Readonly<Record<string, Explanation | ((details: ErrorDetail
   ILLEGAL_GENERATION: removedMember,
   FENCED_MEMBER_EPOCH: removedMember,
   STALE_MEMBER_EPOCH: removedMember,
-  FENCED_INSTANCE_ID: {
-    title: 'Two consumers have the same group.instance.id',
-    text: 'Give each running consumer its own group.instance.id, or none.',
-  },
-  INCONSISTENT_GROUP_PROTOCOL: {
-    title: 'The members of the group have no common assignor',
-    text: 'Set the same partition.assignment.strategy in all members.',
-  },
+  FENCED_INSTANCE_ID: { title: 'Another consumer has taken over the group.instance.id' },
+  INCONSISTENT_GROUP_PROTOCOL: { title: 'The protocol of the consumer does not fit its group' },
   GROUP_MAX_SIZE_REACHED: { title: 'The group is full', text: 'Stop some members, or raise group.max.size of the brokers.' },
   INVALID_PRODUCER_EPOCH: fencedProducer,
   PRODUCER_FENCED: fencedProducer,
-  INVALID_REPLICATION_FACTOR: {
-    title: 'There are too few brokers for the topic',
-    text: 'Use a replication factor of at most the number of brokers.',
-  },
-  UNSUPPORTED_VERSION: {
-    title: 'The client and the broker have no API version in common',
-    text: 'Upgrade the client, or the brokers if the client is newer.',
-  },
-  UNSUPPORTED_COMPRESSION_TYPE: {
-    title: 'The compression type is not supported',
-    text: 'Set compression.type in the client to gzip or lz4.',
-  },
+  INVALID_REPLICATION_FACTOR: { title: 'The replication factor is not valid' },
+  UNSUPPORTED_VERSION: { title: 'The broker does not support the request' },
+  UNSUPPORTED_COMPRESSION_TYPE: { title: 'The compression type is not supported' },
   THROTTLING_QUOTA_EXCEEDED: { title: 'The client has exceeded a quota', text: 'It continues later. Raise the quota if it needs more.' },
 };
 
@@ -174,7 +143,7 @@ export function explainError(error: string, details: ErrorDetails): Explanation 
   const explanation = Object.hasOwn(explanations, error) ? explanations[error] : undefined;
   if (explanation !== undefined) return typeof explanation === 'function' ? explanation(details) : explanation;
   const subject = details.topic === undefined ? '' : ` for topic ${details.topic}`;
-  return { title: `${details.api} failed${subject}: ${error}`, text: 'Look for the error in the log of the client.' };
+  return { title: `${details.api} failed${subject}: ${error}` };
 }
 
 function grantTo({ user }: ErrorDetails): string {

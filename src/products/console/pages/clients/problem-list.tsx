@@ -36,7 +36,7 @@ export function ProblemList({ problems }: { problems: readonly Problem[] }): JSX
   );
 }
 
-function ProblemDetails({ title, text, lastAt, count, clients, address, error, message, isTemporary }: Problem): JSX.Element {
+function ProblemDetails({ title, text, lastAt, count, clients, address, error, message, topic, isTemporary }: Problem): JSX.Element {
   return (
     <>
       <div class="problem-title">
@@ -46,7 +46,8 @@ function ProblemDetails({ title, text, lastAt, count, clients, address, error, m
           {formatDuration(Math.max(0, Math.round((Date.now() - lastAt) / 1000)))} ago{count > 1 && `, ${count.toLocaleString('en')} times`}
         </time>
       </div>
-      <p>{text}</p>
+      {message !== undefined && <p>The broker's reason: {message}</p>}
+      {text !== undefined && <p>{text}</p>}
       <div class="problem-clients muted">
         {clients.slice(0, shownClients).map((client) => (
           <div key={`${client.clientId} ${client.address}`}>
@@ -59,7 +60,7 @@ function ProblemDetails({ title, text, lastAt, count, clients, address, error, m
         {error !== undefined && (
           <div>
             <code>{error}</code>
-            {message !== undefined && `: ${message}`}
+            {topic !== undefined && ` for topic ${topic}`}
           </div>
         )}
       </div>

@@ -49,6 +49,16 @@ test('the same problem of two clients is shown once, with both clients', () => {
   expect(others).toEqual([]);
 });
 
+test('problems are merged only if their reasons differ in nothing but numbers', () => {
+  const reasons = ['record 1 has no key', 'record 27 has no key', 'record 1 has no schema id'];
+  const errors = reasons.map((message, index) => ({ ...errorAt(now - index, 'INVALID_RECORD'), message }));
+
+  expect(findProblems({ clients: [connection({ errors })], refused: [] })).toMatchObject([
+    { message: reasons[0], count: 4 },
+    { message: reasons[2], count: 2 },
+  ]);
+});
+
 test('a topic that a client has looked for and then created is not a problem', () => {
   const errors = [{ ...errorAt(now, 'UNKNOWN_TOPIC_OR_PARTITION', 'Metadata'), topicExists: true }];
 

@@ -1,3 +1,4 @@
+import { shapeOfMessage } from '#text';
 import type { api } from '../../api.ts';
 import { type Explanation, explainError } from './explanations.ts';
 
@@ -16,8 +17,9 @@ export interface Problem extends Explanation {
   readonly address: string;
   /** Kafka's error name. */
   readonly error?: string;
-  /** Error message of the broker. */
+  /** The reason that the broker recorded when it refused. */
   readonly message?: string | undefined;
+  readonly topic?: string | undefined;
 }
 
 /** The APIs that a client uses during bootstrap, before it connects to the brokers in the Metadata response. */
@@ -41,18 +43,19 @@ export function findProblems({ clients, refused }: Pick<ClientActivity, 'clients
   };
   for (const client of clients) {
     for (const details of client.errors) {
-      const { error, count, lastAt, message } = details;
+      const { error, count, lastAt, message, topic } = details;
       const explanation = explainError(error, { ...details, user: client.user });
       if (explanation === undefined) continue;
       add({
         ...explanation,
-        key: `${explanation.title} ${explanation.text}`,
+        key: `${explanation.title} ${explanation.text} ${topic} ${shapeOfMessage(message ?? '')}`,
         lastAt,
         count,
         clients: [client],
         address: hostOf(client.address),
         error,
         message,
+        topic,
       });
     }
   }

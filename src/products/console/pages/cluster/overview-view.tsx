@@ -6,8 +6,9 @@ import { GoalProgress } from '../../components/goals/goal-progress.tsx';
 import { useGoals } from '../../components/goals/use-goals.ts';
 import { Icon } from '../../components/icon.tsx';
 import { LoadResult } from '../../components/load-result.tsx';
-import { Problems, useHealth, useLacksController } from '../../connection/health.tsx';
-import { useFeature, useMayChange } from '../../server.ts';
+import { useFaults } from '../../connection/broker-state.tsx';
+import { Problems, useLacksController } from '../../connection/health.tsx';
+import { useHealth, useMayChange } from '../../server.ts';
 import { BrokerTable } from './brokers/broker-table.tsx';
 import { BalanceDialog } from './goal-dialogs.tsx';
 import { QuorumTable } from './quorum-table.tsx';
@@ -17,18 +18,13 @@ const intervalMs = 2_000;
 
 /** Brokers, goals, quorum and problems of the cluster. */
 export function OverviewView(): JSX.Element {
-  const hasFaults = useFeature('faults');
   const health = useHealth();
   const isStale = useLacksController();
   const load = async (signal: AbortSignal) =>
     isStale ? { brokers: (await api.listBrokers({}, { signal })).brokers } : { cluster: await api.getCluster({}, { signal }) };
   const { data, error, reload } = useLoad(load, [isStale], { everyMs: intervalMs });
   const cluster = data?.cluster;
-  const { data: faults, reload: reloadFaults } = useLoad(
-    async (signal) => (hasFaults ? (await api.listFaults({}, { signal })).brokers : []),
-    [hasFaults],
-    { everyMs: intervalMs },
-  );
+  const { data: faults, reload: reloadFaults } = useFaults();
   const { data: goals, reload: reloadGoals } = useGoals();
   const disks = useDisks(cluster, goals?.done === false);
   const mayChange = useMayChange();

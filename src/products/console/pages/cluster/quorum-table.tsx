@@ -1,13 +1,15 @@
 import type { JSX } from 'preact';
 import { DataTable } from '../../components/data-table.tsx';
+import { isDown } from '../../connection/health.tsx';
 import { formatCount } from '../../format.ts';
+import { useHealth } from '../../server.ts';
 import type { Cluster } from './types.ts';
 
 type Member = Cluster['quorum']['voters'][number] & { readonly isVoter: boolean };
 
 /** The replicas of the metadata log. Voters elect the controller among them. */
-export function QuorumTable({ cluster: { brokers, controller, quorum } }: { cluster: Cluster }): JSX.Element {
-  const down = new Set(brokers.filter(({ fenced }) => fenced).map(({ id }) => id));
+export function QuorumTable({ cluster: { controller, quorum } }: { cluster: Cluster }): JSX.Element {
+  const health = useHealth();
   // A broker that has lost its data rejoins the quorum with a new metadata log. For a few minutes, the quorum also still lists the broker's
   // old log.
   const isOldLog = ({ node, logEndOffset }: Cluster['quorum']['observers'][number]) =>
@@ -33,10 +35,10 @@ export function QuorumTable({ cluster: { brokers, controller, quorum } }: { clus
             title: 'Role',
             class: 'wide',
             render: ({ node, isVoter }) =>
-              `${node === controller ? 'Controller' : isVoter ? 'Voter' : 'Observer'}${down.has(node) ? ', does not respond' : ''}`,
+              `${node === controller ? 'Controller' : isVoter ? 'Voter' : 'Observer'}${isDown(health, node) ? ', down' : ''}`,
           },
           { title: 'End offset', isNumber: true, render: ({ logEndOffset }) => formatCount(logEndOffset) },
-          { title: 'Lag', isNumber: true, render: ({ node, lag }) => (down.has(node) ? '-' : formatCount(lag)) },
+          { title: 'Lag', isNumber: true, render: ({ node, lag }) => (isDown(health, node) ? '-' : formatCount(lag)) },
         ]}
       />
     </>

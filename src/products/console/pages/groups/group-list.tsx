@@ -81,8 +81,13 @@ export function GroupList(): JSX.Element {
           onSort={setSort}
           columns={[
             { title: 'Name', sort: 'group', render: (group) => <GroupName {...group} /> },
-            { title: 'Topics', render: ({ topics }) => <Topics topics={topics} /> },
-            { title: 'Why behind', width: 155, render: (group) => <CauseBadge group={group} /> },
+            { title: 'Topics', minTableWidth: 620, render: ({ topics }) => <Topics topics={topics} /> },
+            {
+              title: 'Why behind',
+              minTableWidth: 460,
+              width: 155,
+              render: (group) => (group.forbidden ? <span class="muted">Needs DESCRIBE</span> : <CauseBadge group={group} />),
+            },
             { title: 'Lag', isNumber: true, width: 95, sort: 'lag', render: ({ lag }) => lag !== undefined && formatLag(lag) },
             {
               title: 'Lag time',

@@ -104,7 +104,7 @@ function LagChart({ group: { history = [], lag }, seen }: { group: Group; seen: 
   const period = history.length > 0 ? `in the last ${formatDuration((now - timestamps[0]!) / 1000)}` : 'since you opened this page';
   return (
     <div class="lag-chart">
-      <Plot title={`Lag ${period}`} timestamps={timestamps} series={[{ name: 'Records', values }]} format={formatShortCount} unit="count" />
+      <Plot title={`Lag ${period}`} timestamps={timestamps} series={[{ name: 'Offsets', values }]} format={formatShortCount} unit="count" />
     </div>
   );
 }

@@ -80,7 +80,7 @@ export function SampledTopics(): JSX.Element {
           columns={[
             topicColumn,
             { title: 'Records/s', isNumber: true, render: ({ rate }) => formatRate(rate) },
-            { title: 'Records', isNumber: true, render: ({ records }) => formatCount(records) },
+            { title: 'Records (max)', isNumber: true, render: ({ records }) => formatCount(records) },
           ]}
         />
       )}

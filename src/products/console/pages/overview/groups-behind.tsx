@@ -31,8 +31,9 @@ export function GroupsBehind({ groups: { data, error, reload } }: { groups: Grou
   const behind = (data?.groups ?? []).filter(({ isBehind }) => isBehind);
   // The group with the most lag always gets a row.
   const shown = [...behind.slice(0, 1), ...behind.slice(1).sort(mostUrgentFirst)].slice(0, maxRows).sort(mostUrgentFirst);
+  const forbidden = data?.groups.filter((group) => group.forbidden).length ?? 0;
   // `causes` is undefined, not empty, if the group's coordinator did not respond.
-  const unanswered = data?.groups.filter(({ causes }) => causes === undefined).length ?? 0;
+  const unanswered = data?.groups.filter((group) => group.causes === undefined && !group.forbidden).length ?? 0;
   return (
     <Section title={title} action={<Link to="/groups?sort=-lag">All groups</Link>}>
       <LoadResult
@@ -40,10 +41,11 @@ export function GroupsBehind({ groups: { data, error, reload } }: { groups: Grou
         error={error}
         retry={reload}
         what="groups"
-        empty={data !== undefined && behind.length + unanswered === 0 && explainEmptyList(data.groups)}
+        empty={data !== undefined && behind.length + unanswered + forbidden === 0 && explainEmptyList(data.groups)}
       />
-      {unanswered > 0 && (
-        <p class="notice warning">No answer about {formatCountOf(unanswered, 'group')}. This is normal during a failover.</p>
+      {unanswered > 0 && <p class="notice warning">No answer about {formatCountOf(unanswered, 'group')}.</p>}
+      {forbidden > 0 && (
+        <p class="notice">The lag of {formatCountOf(forbidden, 'group')} is hidden. An ACL must allow DESCRIBE on the group.</p>
       )}
       {behind.length > 0 && (
         <DataTable<ListedGroup>

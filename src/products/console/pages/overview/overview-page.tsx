@@ -5,10 +5,11 @@ import { FactList } from '../../components/fact-list.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { LoadResult } from '../../components/load-result.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
-import { type Health, isDown, Problems, useHealth, useLacksController } from '../../connection/health.tsx';
+import { BrokerState, useFaults } from '../../connection/broker-state.tsx';
+import { isDown, Problems, useLacksController } from '../../connection/health.tsx';
 import { formatCount, formatCountOf } from '../../format.ts';
 import { Link, navigate } from '../../router.tsx';
-import { useFeature, useMayChange, useServer } from '../../server.ts';
+import { type Health, useFeature, useHealth, useMayChange, useServer } from '../../server.ts';
 import { FirstSteps } from '../topics/first-steps.tsx';
 import { BackupCard } from './backup-card.tsx';
 import { BusiestTopics, SampledTopics } from './busiest-topics.tsx';
@@ -109,14 +110,14 @@ function Facts({
 }
 
 function Brokers({ brokers, health }: { brokers: Status['brokers']; health: Health }): JSX.Element {
+  const { data: faults } = useFaults();
   return (
     <div class="overview-section">
       <Section title="Brokers" action={<Link to="/cluster">Disks and quorum</Link>}>
         <ul class="overview-brokers">
           {brokers.map(({ id, host, port, rack }) => (
             <li key={id} class="card">
-              <strong>Broker {id}</strong>{' '}
-              {isDown(health, id) ? <span class="badge bad">Down</span> : <span class="badge good">Running</span>}
+              <strong>Broker {id}</strong> <BrokerState id={id} faults={faults?.find(({ broker }) => broker === id)} />
               <span class="muted">{[`${host}:${port}`, rack, id === health.controller && 'controller'].filter(Boolean).join(' · ')}</span>
             </li>
           ))}

@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
 import { Plot } from '../../components/plot/lazy-plot.ts';
-import { useHealth } from '../../connection/health.tsx';
 import { formatByteRate, formatRate } from '../../format.ts';
 import { totalOf } from '../../history/history.ts';
 import { useHistory } from '../../history/use-history.ts';
 import { Link } from '../../router.tsx';
+import { useHealth } from '../../server.ts';
 import { Section } from './section.tsx';
 
 /** Records and bytes per second of the whole cluster in the last hour. */

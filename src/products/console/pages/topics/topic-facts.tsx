@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { explainSetting, formatBytes } from '#text';
 import { api, useLoad } from '../../api.ts';
-import { formatCount, formatCountOf } from '../../format.ts';
+import { formatCountOf, formatMaxRecords } from '../../format.ts';
 import { Link, pathOf } from '../../router.tsx';
 import { TopicSchemas } from './topic-schemas.tsx';
 import type { Topic } from './types.ts';
@@ -24,7 +24,7 @@ export function TopicFacts({ topic, data, version }: TopicFactsProps): JSX.Eleme
       : [
           formatCountOf(data.partitions, 'partition'),
           formatCountOf(data.replicationFactor, 'replica'),
-          `${formatCount(data.records)} ${Number(data.records) === 1 ? 'record' : 'records'}`,
+          formatMaxRecords(data.records),
           formatBytes(data.bytes),
         ]),
   ];

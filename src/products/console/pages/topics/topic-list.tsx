@@ -85,7 +85,7 @@ export function TopicList(): JSX.Element {
           onSort={setSort}
           columns={[
             { title: 'Name', sort: 'name', render: (topic) => <TopicName topic={topic} /> },
-            { title: 'Records', isNumber: true, width: 100, render: ({ records }) => records !== undefined && formatCount(records) },
+            { title: 'Records (max)', isNumber: true, width: 125, render: ({ records }) => records !== undefined && formatCount(records) },
             { title: 'Size', isNumber: true, width: 90, sort: 'bytes', render: ({ bytes }) => bytes !== undefined && formatBytes(bytes) },
             {
               title: 'Records/s',

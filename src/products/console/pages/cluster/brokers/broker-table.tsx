@@ -5,8 +5,8 @@ import { api } from '../../../api.ts';
 import { DataTable } from '../../../components/data-table.tsx';
 import type { Goals } from '../../../components/goals/types.ts';
 import { notify } from '../../../components/toasts.tsx';
-import { isDown, useHealth } from '../../../connection/health.tsx';
-import { formatCount, formatDuration } from '../../../format.ts';
+import { BrokerState } from '../../../connection/broker-state.tsx';
+import { formatCount } from '../../../format.ts';
 import { useMayChange, useServer } from '../../../server.ts';
 import { RetireDialog } from '../goal-dialogs.tsx';
 import type { BrokerFaults, Cluster, LogDir } from '../types.ts';
@@ -36,7 +36,6 @@ export function BrokerTable({ brokers, cluster, faults, disks, goals, onChanged 
   const [selected, select] = useState<number>();
   const [toRetire, setToRetire] = useState<number>();
   const mayChange = useMayChange();
-  const health = useHealth();
   const isFaulty = faults.length > 0 && (mayChange || useServer() === undefined);
   const ids = [...new Set([...brokers, ...faults.map(({ broker }) => ({ id: broker }))].map(({ id }) => id))];
   const rows = ids
@@ -63,16 +62,16 @@ export function BrokerTable({ brokers, cluster, faults, disks, goals, onChanged 
           { title: 'Broker', render: ({ id }) => id },
           {
             title: 'State',
-            render: (row) => {
-              const { text, kind } = goals?.retired.includes(row.id)
-                ? { text: 'Retired', kind: 'muted' }
-                : stateOf(row, isDown(health, row.id));
-              return (
-                <>
-                  <span class={`badge ${kind}`}>{text}</span> {isRetiring(row.id) && <span class="badge warning">Retiring</span>}
-                </>
-              );
-            },
+            render: (row) => (
+              <>
+                {goals?.retired.includes(row.id) ? (
+                  <span class="badge muted">Retired</span>
+                ) : (
+                  <BrokerState id={row.id} faults={row.faults} />
+                )}{' '}
+                {isRetiring(row.id) && <span class="badge warning">Retiring</span>}
+              </>
+            ),
           },
           { title: 'Address', render: ({ broker }) => (broker === undefined ? '-' : `${broker.host}:${broker.port}`) },
           ...(rows.some(({ broker }) => broker?.rack) ? [{ title: 'Rack', render: ({ broker }: Row) => broker?.rack ?? '-' }] : []),
@@ -153,16 +152,4 @@ function sum(logDirs: readonly LogDir[] | undefined, sizeOf: (logDir: LogDir) =>
 /** Whether a user has injected a fault into the broker. */
 function hasFaults(faults: BrokerFaults | undefined): boolean {
   return faults !== undefined && (faults.state !== 'running' || faults.isolated || faults.delayMs > 0);
-}
-
-/** The state of a broker in words, and the kind of badge for it. */
-function stateOf({ broker, faults }: Row, isMissing: boolean): { text: string; kind: 'good' | 'warning' | 'bad' | '' } {
-  if (faults?.state === 'stopped') return { text: 'Stopped', kind: 'bad' };
-  if (faults?.state === 'paused') return { text: 'Paused', kind: 'bad' };
-  if (faults?.isolated) return { text: 'Isolated', kind: 'bad' };
-  if (broker === undefined) return { text: 'Unknown', kind: '' };
-  // Fenced does not always mean down: a broker that has just started is also fenced until it has caught up.
-  if (isMissing) return faults === undefined ? { text: 'Down', kind: 'bad' } : { text: 'Starting', kind: 'warning' };
-  if (faults !== undefined && faults.delayMs > 0) return { text: `Delayed by ${formatDuration(faults.delayMs / 1000)}`, kind: 'warning' };
-  return { text: 'Running', kind: 'good' };
 }

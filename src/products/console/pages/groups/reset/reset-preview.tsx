@@ -5,7 +5,7 @@ import { LazyTable } from '../../../components/lazy-table/lazy-table.tsx';
 import { rowsOf } from '../../../components/lazy-table/use-lazy-rows.ts';
 import { LongName } from '../../../components/long-name.tsx';
 import { useDecoder, useResolved } from '../../../decode/use-decoder.ts';
-import { formatCount, formatCountOf } from '../../../format.ts';
+import { formatCount, formatCountOf, formatMaxRecords } from '../../../format.ts';
 import { toShownRecord } from '../../topics/records/shown-record.ts';
 
 type PlannedOffset = Awaited<ReturnType<typeof api.resetGroupOffsets>>['offsets'][number];
@@ -27,8 +27,9 @@ export function ResetPreview({ plan }: { plan: readonly PlannedOffset[] }): JSX.
           { title: 'Partition', width: 170, render: ({ topic, partition }) => <LongName name={`${topic}-${partition}`} /> },
           {
             title: 'Now',
+            minTableWidth: 400,
             isNumber: true,
-            width: 90,
+            width: 110,
             render: ({ currentOffset }) => (currentOffset === null ? 'No commit' : formatCount(currentOffset)),
           },
           { title: 'New', isNumber: true, width: 90, render: ({ newOffset }) => formatCount(newOffset) },
@@ -56,8 +57,8 @@ function summarize(plan: readonly PlannedOffset[]): string {
   const [repeated, skipped] = [sum(-1), sum(1)];
   const fromStart = plan.filter((planned) => planned.currentOffset === null && distanceOf(planned) === 0).length;
   const effects = [
-    repeated > 0 && `reads up to ${formatCountOf(repeated, 'record')} again`,
-    skipped > 0 && `skips up to ${formatCountOf(skipped, 'record')}`,
+    repeated > 0 && `reads ${formatMaxRecords(repeated)} again`,
+    skipped > 0 && `skips ${formatMaxRecords(skipped)}`,
     fromStart > 0 && `reads ${formatCountOf(fromStart, 'partition')} without a commit from the start`,
   ].filter(Boolean);
   return effects.length === 0 ? 'No offset changes.' : `The group ${effects.join(', and ')}.`;

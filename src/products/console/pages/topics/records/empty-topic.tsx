@@ -3,7 +3,6 @@ import { api, useLoad } from '../../../api.ts';
 import { CommandList } from '../../../components/command-list.tsx';
 import { curlCommand } from '../../../components/curl-command.ts';
 import { baseUrl } from '../../../connection/base-url.ts';
-import { formatCount } from '../../../format.ts';
 import { useMayChange } from '../../../server.ts';
 
 /** Shown for a topic without records. Explains why it is empty, and how to write a record. */
@@ -11,7 +10,7 @@ export function EmptyTopic({ topic }: { topic: string }): JSX.Element {
   const mayChange = useMayChange();
   const brokers = useLoad((signal) => api.listBrokers({}, { signal }), []).data?.brokers.filter(({ fenced }) => !fenced) ?? [];
   const partitions = useLoad((signal) => api.listPartitions({ topic }, { signal }), [topic]).data?.partitions ?? [];
-  const deleted = partitions.reduce((sum, { earliestOffset }) => sum + BigInt(earliestOffset ?? 0), 0n);
+  const hasDeleted = partitions.some(({ earliestOffset }) => Number(earliestOffset) > 0);
   const hasHidden = partitions.some(({ earliestOffset, latestOffset }) => earliestOffset !== latestOffset);
   const bootstrap = brokers.map(({ host, port }) => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`)).join(',');
   const commands = [
@@ -25,12 +24,7 @@ export function EmptyTopic({ topic }: { topic: string }): JSX.Element {
   return (
     <section class="first-steps">
       <h2>{hasHidden ? 'There are no committed records' : 'There are no records'}</h2>
-      {deleted > 0n && (
-        <p>
-          {formatCount(String(deleted))} {deleted === 1n ? 'record was' : 'records were'} written earlier and deleted since, by a user or by
-          the retention settings.
-        </p>
-      )}
+      {hasDeleted && <p>Earlier records were deleted, by a user or by the retention settings.</p>}
       {mayChange && bootstrap !== '' && (
         <>
           <p>Write a record with "Send record", or in a terminal:</p>

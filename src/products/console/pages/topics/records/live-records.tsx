@@ -1,8 +1,9 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
+import { api, useLoad } from '../../../api.ts';
 import { ErrorNotice } from '../../../components/error-notice.tsx';
 import { Icon } from '../../../components/icon.tsx';
-import { formatCount, formatCountOf, formatDuration, formatRate } from '../../../format.ts';
+import { formatCount, formatCountOf, formatMaxRecords, formatRate } from '../../../format.ts';
 import { LiveTail } from './live-tail.ts';
 import { useDecodedTail } from './previews.ts';
 import { maxShownRecords } from './record-buffer.ts';
@@ -11,16 +12,18 @@ import type { ListProps } from './search-results.tsx';
 import { useUpdates } from './time-slices.ts';
 
 const rateIntervalMs = 1_000;
-/**
- * The page shows a notice if records arrive with at least this delay. A shorter delay is normal, for example because producers send
- * batches.
- */
-const noticedDelayMs = 3_000;
+/** The view counts as behind if it receives records that existed this long ago. A shorter delay is normal. */
+const endsIntervalMs = 3_000;
 
 /** New records as they are written. Pauses when the user scrolls up, opens a record or presses the button. */
 export function LiveRecords({ topic, query, current, actions, ...table }: ListProps): JSX.Element {
   const update = useUpdates();
   const tail = useMemo(() => new LiveTail(topic, query, update), []);
+  const pollEnds = async (signal: AbortSignal) => {
+    const { partitions } = await api.listPartitions({ topic }, { signal });
+    tail.setEnds(partitions.map(({ lastStableOffset }) => Number(lastStableOffset)));
+  };
+  useLoad(pollEnds, [tail], { everyMs: endsIntervalMs });
   useEffect(() => {
     const connect = () => (document.hidden ? tail.stop() : tail.start());
     connect();
@@ -51,9 +54,9 @@ export function LiveRecords({ topic, query, current, actions, ...table }: ListPr
         <span>{formatRate(tail.measureRate())} records/s</span>
         <span class="received">{formatCount(received)} received</span>
         {isPaused && <span>{describePause(tail)}</span>}
-        {!isPaused && tail.delayMs > noticedDelayMs && (
+        {!isPaused && tail.behind !== undefined && (
           <span class="warning">
-            {formatDuration(tail.delayMs / 1_000)} behind{' '}
+            {formatCountOf(tail.behind.offsets, 'offset')} behind in partition {tail.behind.partition}{' '}
             <button type="button" onClick={() => tail.skipToEnd()}>
               Skip to the newest
             </button>
@@ -66,7 +69,7 @@ export function LiveRecords({ topic, query, current, actions, ...table }: ListPr
       </div>
       <ErrorNotice error={error} retry={() => tail.start()} />
       {tail.deleted > 0 && (
-        <p class="notice warning">The topic deleted {formatCountOf(tail.deleted, 'record')} before the page could read them.</p>
+        <p class="notice warning">The topic deleted {formatMaxRecords(tail.deleted)} before the page could read them.</p>
       )}
       <RecordTable records={records} current={current} isFollowing={!isPaused} onScroll={follow} {...table} />
       {buffer.records.length === 0 && <p class="empty">New records appear here as soon as they are written.</p>}

@@ -16,12 +16,10 @@ export class LiveTail {
   readonly buffer = new RecordBuffer();
   /** Number of records since the start. */
   received = 0;
-  /** Number of records that the topic has deleted before they could be read. */
+  /** Number of offsets that the topic has deleted before they could be read. */
   deleted = 0;
-  /**
-   * How far the view lags behind the producers. Measured as the age of the latest record when it arrived, minus the lowest such age so far.
-   */
-  delayMs = 0;
+  /** How many offsets followed the latest record when it arrived. Counts only offsets that already existed one poll earlier. */
+  behind: { readonly partition: number; readonly offsets: number } | undefined;
   error: Error | undefined;
   #transactions = new OpenTransactions();
   readonly #topic: string;
@@ -30,7 +28,8 @@ export class LiveTail {
   #controller: AbortController | undefined;
   #cursor: string | undefined;
   #receivedAtPause = 0;
-  #lowestAgeMs = Number.POSITIVE_INFINITY;
+  /** The last two results of {@link setEnds}, the newer first. */
+  #polls: { readonly ends: readonly number[]; readonly received: number }[] = [];
   /** Values of {@link received} at the last updates of the view. */
   #history: { readonly time: number; readonly received: number }[] = [];
 
@@ -88,8 +87,14 @@ export class LiveTail {
     this.#cursor = undefined;
     // Forget the open transactions, because the skipped records may contain their markers.
     this.#transactions = new OpenTransactions();
-    this.delayMs = 0;
+    this.behind = undefined;
     this.resume();
+  }
+
+  /** Stores the polled end offset of each partition. A view that has received nothing since the last poll is not behind. */
+  setEnds(ends: readonly number[]): void {
+    if (this.#polls[0]?.received === this.received) this.behind = undefined;
+    this.#polls = [{ ends, received: this.received }, ...this.#polls.slice(0, 1)];
   }
 
   /** Returns the number of records received per second. Call this method regularly, because each call adds a sample. */
@@ -116,7 +121,8 @@ export class LiveTail {
         this.#cursor = cursor;
         this.buffer.add(this.#transactions.track(record));
         this.received++;
-        this.#measureDelay(Number(record.timestamp));
+        const offsets = (this.#polls[1]?.ends[record.partition] ?? 0) - Number(record.offset) - 1;
+        this.behind = offsets > 0 ? { partition: record.partition, offsets } : undefined;
         this.#onChange();
         // Stop reading if the view is paused and the buffer is full. The remaining records are read from the topic when the view resumes.
         if (this.isPaused && this.buffer.isFull) break;
@@ -131,12 +137,6 @@ export class LiveTail {
   readonly #countGap: StreamOptions['onGap'] & {} = ({ from, to, reason }) => {
     if (reason === 'deleted') this.deleted += Number(to) - Number(from);
   };
-
-  #measureDelay(timestamp: number): void {
-    const ageMs = Date.now() - timestamp;
-    this.#lowestAgeMs = Math.min(this.#lowestAgeMs, ageMs);
-    this.delayMs = ageMs - this.#lowestAgeMs;
-  }
 }
 
 /**
