@@ -61,6 +61,8 @@ test.each([
 test.each([
   { file: 'orders,0', error: 'line 1 is not topic,partition,offset' },
   { file: 'orders,0,5\norders,-1,5', error: 'line 2 is not' },
+  { file: 'orders,0,5,', error: 'line 1 is not' },
+  { file: 'orders,0,5\norders,1,1,234', error: 'line 2 is not' },
 ])('an offsets file that contains $file is rejected: $error', ({ file, error }) => {
   expect(() => parseTarget({ fromFile: 'plan.csv' }, file)).toThrow(`--from-file=plan.csv: ${error}`);
 });

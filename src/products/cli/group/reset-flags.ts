@@ -116,14 +116,15 @@ function parseDurationFlag(text: string): number {
 
 /** Parses lines of topic,partition,offset or group,topic,partition,offset, as exported by kafka-consumer-groups. @throws UsageError */
 function parseOffsetsFile(path: string, ownsLine: LineFilter, text: string): (TopicPartition & { offset: bigint })[] {
-  const lines = text.split(/\r?\n/).map((line) => line.trim());
-  return lines.flatMap((line, index) => {
-    if (line === '') return [];
-    const cells = line.split(',').map((cell) => cell.trim().replace(/^"(.*)"$/, '$1'));
-    if (!ownsLine(cells.length === 4 ? cells.shift() : undefined)) return [];
+  const rows = text.split(/\r?\n/).map((line) => line.split(',').map((cell) => cell.trim().replace(/^"(.*)"$/, '$1')));
+  const topics = new Set(rows.filter((cells) => cells.length === 3).map(([topic]) => topic));
+  return rows.flatMap((cells, index) => {
+    if (cells.join('') === '') return [];
+    // Check the lines of other groups too. Otherwise, one comma too many would turn a topic into another group.
+    const group = cells.length === 4 && !topics.has(cells[0]) ? cells.shift() : undefined;
     const [topic = '', partition, offset] = cells;
     if (cells.length !== 3 || topic === '' || !/^\d{1,9}$/.test(partition!) || !/^\d{1,18}$/.test(offset!))
       throw new UsageError('--from-file', path, `line ${index + 1} is not topic,partition,offset`);
-    return [{ topic, partition: Number(partition), offset: BigInt(offset!) }];
+    return ownsLine(group) ? [{ topic, partition: Number(partition), offset: BigInt(offset!) }] : [];
   });
 }

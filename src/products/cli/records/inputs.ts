@@ -137,9 +137,10 @@ class NdjsonInput extends LineInput {
       }
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
+      const hint = this.line === 1 ? '. For a JSON array, or a record on several lines, use --input=json' : '';
       // If the last line has no line break and is not valid JSON, the input was probably truncated.
       const isTruncated = isEnd && !lines.includes(10);
-      throw this.error(`${isTruncated ? 'the input ends in the middle of a record' : 'invalid JSON'} (${error.message})`);
+      throw this.error(`${isTruncated ? 'the input ends in the middle of a record' : 'invalid JSON'} (${error.message})${hint}`);
     }
   }
 }
