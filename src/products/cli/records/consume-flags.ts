@@ -2,6 +2,7 @@ import type { Isolation } from '#client';
 import { createRecordFilter, type FilterQuery, type RecordFilter } from '#client/filter/record-filter.ts';
 import { KafkaError } from '#protocol';
 import type { PositionSpec } from '#text';
+import { quoteForShell } from '#util';
 import { UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { parseIntegerFlag } from '../integer-flag.ts';
@@ -102,6 +103,16 @@ function checkGroupFlags(flags: ConsumeFlags, offset: string | undefined): void 
       excluded[1]!,
       'cannot be combined with --group, which assigns partitions and offsets',
       `Remove this flag, or remove --group=${group}`,
+    );
+  const { key, keyBase64, header = [], contains = [], where = [] } = flags;
+  const filters = { '--key': key, '--key-base64': keyBase64, '--header': header[0], '--contains': contains[0], '--where': where[0] };
+  const filter = Object.entries(filters).find(([, value]) => value !== undefined);
+  if (filter !== undefined)
+    throw new UsageError(
+      filter[0],
+      filter[1]!,
+      'cannot be combined with --group, which would also commit the records that the filter skips',
+      `To search the group's unread records without a commit, replace --group with --offset=${quoteForShell(`group:${group}`)}`,
     );
   if (flags.isolationLevel === 'read_uncommitted')
     throw new UsageError(

@@ -12,12 +12,12 @@ const leaveTimeoutMs = 10_000;
 
 const pollIntervalMs = 250;
 
-/** Consumes a topic as a member of a group, and commits the offsets of the records that it has printed or filtered out. */
+/** Consumes a topic as a member of a group, and commits the offsets of the records that it has printed. */
 export async function consumeAsMember(
   cluster: Cluster,
   topic: KnownTopic,
   groupId: string,
-  { count, filter, exitAtEnd, stopped }: ConsumePlan,
+  { count, exitAtEnd, stopped }: ConsumePlan,
   output: RecordOutput,
   sink: ByteSink,
   note: (line: string) => void,
@@ -36,7 +36,6 @@ export async function consumeAsMember(
       // Never resolve after --count is reached or the command has ended. The record is not printed in these cases, and resolving would
       // commit its offset.
       if (remaining === 0 || hasEnded) return new Promise(() => {});
-      if (filter?.matches(record, decoded) === false) return;
       remaining--;
       output.write(sink, topicPartition.partition, record, decoded);
       await sink.flush();

@@ -18,7 +18,7 @@ test('-o sets the output format or the offset, depending on its value', () => {
   expect(readConsumeFlags({ exit: true }, fromBeginning).until).toEqual({ at: 'end' });
 });
 
-test.each<{ flags: ConsumeFlags; error: string }>([
+test.each<{ flags: ConsumeFlags; error: string | RegExp }>([
   { flags: { o: ['text', 'json'] }, error: '--output=json: conflicts with --output=text' },
   { flags: { o: ['1'], offset: '2' }, error: '--offset=1: conflicts with --offset=2' },
   { flags: { output: 'yaml' }, error: '--output=yaml' },
@@ -27,6 +27,12 @@ test.each<{ flags: ConsumeFlags; error: string }>([
   { flags: { isolationLevel: 'x' }, error: '--isolation-level=x' },
   { flags: { group: 'g', partition: '1' }, error: '--partition=1: cannot be combined with --group' },
   { flags: { group: 'g', o: ['end'] }, error: '--offset=end: cannot be combined with --group' },
+  { flags: { group: 'g', until: '5' }, error: '--until=5: cannot be combined with --group' },
+  { flags: { group: 'g', contains: ['cake'] }, error: /--contains=cake: cannot be combined with --group.* --offset=group:g\./ },
+  { flags: { group: 'g', key: '' }, error: '--key=: cannot be combined with --group' },
+  { flags: { group: 'g', keyBase64: 'AA==' }, error: '--key-base64=AA==: cannot be combined with --group' },
+  { flags: { group: 'g', header: ['a=b'] }, error: '--header=a=b: cannot be combined with --group' },
+  { flags: { group: 'g', where: ['$.a=1'] }, error: '--where=$.a=1: cannot be combined with --group' },
 ])('consume rejects the flags $flags', ({ flags, error }) => {
   expect(() => readConsumeFlags(flags, fromBeginning)).toThrow(error);
 });
