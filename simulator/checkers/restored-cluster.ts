@@ -18,7 +18,13 @@ export async function checkRestoredCluster(
   const host = cluster.hosts[0]!;
   const { platform } = host;
   const source = await RestoreSource.open(new Bucket({ store, key }, platform), { takesLease: false });
-  const { point } = await restoreDirectories({ platform, source, count: 1, targets: [{ id: 1, disk: platform.disk, path: dataPath }] });
+  const { point } = await restoreDirectories({
+    platform,
+    source,
+    allowExpired: true,
+    count: 1,
+    targets: [{ id: 1, disk: platform.disk, path: dataPath }],
+  });
   await cluster.start({ hasBucket: false });
   for (const partition of point.partitions().filter(({ topic }) => topics.includes(topic))) {
     const batches = [...batchesIn(Buffer.concat(await Array.fromAsync(point.read(partition))))].map(decodeBatch);

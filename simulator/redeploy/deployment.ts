@@ -81,7 +81,9 @@ export class Deployment {
     const { platform } = this.#options.world.node(this.hosts[0]!);
     const source = await RestoreSource.open(this.#connect(this.hosts[0]!, access), { takesLease: false });
     const choice = { sequence: Math.min(...source.catalog.unreadable.values().map(({ sequence }) => sequence)) - 1 };
-    this.restoredPoint = (await restoreDirectories({ source, choice, platform, targets: this.#targets, count: this.hosts.length })).point;
+    this.restoredPoint = (
+      await restoreDirectories({ source, choice, allowExpired: true, platform, targets: this.#targets, count: this.hosts.length })
+    ).point;
   }
 
   /** `--restore-if-empty`. Resolves when the brokers have started. */
@@ -98,7 +100,7 @@ export class Deployment {
       onWait: (reason) => (this.obstacle = reason),
       restore: async (options) => {
         this.leasedAtMs ??= world.nowMs;
-        this.restoredPoint = (await restoreDirectories({ ...options, platform, targets, count: targets.length })).point;
+        this.restoredPoint = (await restoreDirectories({ ...options, allowExpired: true, platform, targets, count: targets.length })).point;
       },
     });
     await Promise.all(this.hosts.map((host) => this.start(host, access)));

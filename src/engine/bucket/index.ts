@@ -4,6 +4,7 @@ export { Bucket, type BucketAccess, returnDamage } from './bucket.ts';
 export { Catalog, extentIndexOf, findHole, partitionKey, type StoredLog } from './catalog.ts';
 export { copyBackup } from './copy.ts';
 export { BucketError, DamagedBackupError, TieredReadError } from './errors.ts';
+export { chooseKeptTopics, ExpiredRecordsError, type ExpiryChoice } from './expired-topics.ts';
 export type { EntryHead, Extent, PointReference } from './format.ts';
 export { decodeBucketKey, minKeyBytes } from './key.ts';
 export { type BucketLimits, defaultBucketLimits } from './limits.ts';

@@ -1,13 +1,13 @@
 import { loadStoredImage, type MetadataImage } from '#metadata';
 import { ignoreError, resultWithin } from '#platform';
-import { batchesIn, buildEndTransactionMarker, decodeMessageAt } from '#protocol';
+import { batchesIn, buildEndTransactionMarker, decodeMessageAt, minOffset } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { transactionLogKey, transactionLogValue } from '#protocol/stored/transactions.ts';
 import { awaitLater } from '#util';
 import { type Bucket, batchesBelow, returnDamage } from './bucket.ts';
 import { type Catalog, extentIndexOf, nextExtents } from './catalog.ts';
 import { BucketError, DamagedBackupError } from './errors.ts';
-import type { Entry, LogRange, PointReference } from './format.ts';
+import type { Entry, Extent, LogRange, PointReference } from './format.ts';
 import { bytesOf } from './merging.ts';
 import { decodeSnapshot, metadataPartition } from './metadata-log.ts';
 import { expiringName } from './names.ts';
@@ -326,6 +326,26 @@ export class RestorePoint {
       for (const from of ahead.keys()) if (from < offset) ahead.delete(from);
       if (records.length > 0) yield records;
     }
+  }
+
+  /**
+   * Lists the newest timestamp and the size of consecutive parts of a partition. The parts are its extents.
+   * @param splitsFirst whether to read the first extent, and list its batches instead. Damage is left for {@link read} to report
+   */
+  async readTimeline(
+    partition: RestoredPartition,
+    splitsFirst: (first: Extent) => boolean,
+  ): Promise<{ readonly maxTimestamp: bigint; readonly bytes: number }[]> {
+    const log = this.#source.catalog.log(partition.logId);
+    const [first, ...later] =
+      log === undefined ? [] : nextExtents(log, partition.startOffset, partition.endOffset, Number.POSITIVE_INFINITY);
+    if (first === undefined) return [];
+    if (!splitsFirst(first)) return [first, ...later];
+    const endOffset = minOffset(first.endOffset, partition.endOffset);
+    const parts = await Array.fromAsync(this.readStored({ ...partition, endOffset })).catch(returnDamage);
+    if (parts instanceof DamagedBackupError) return [first, ...later];
+    const batches = parts.flatMap((records) => [...batchesIn(records)]);
+    return [...batches.map(({ maxTimestamp, sizeInBytes: bytes }) => ({ maxTimestamp, bytes })), ...later];
   }
 
   #allLogs(): RestoredPartition[] {

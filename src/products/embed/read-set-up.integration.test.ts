@@ -49,7 +49,10 @@ test('an init object may contain bytes, dates and bigints; its users and ACLs ca
   const logger = { ...silentLogger, warn: (_: object, message: string) => void warnings.push(message) };
   const record = { key: Buffer.from('k'), value: { id: 2n ** 60n }, timestamp: new Date(5000) };
 
-  await using cluster = await startCluster({ init: { ...access, topics: { orders: { records: [record] } } }, logger });
+  await using cluster = await startCluster({
+    init: { ...access, topics: { orders: { records: [record], config: { 'retention.ms': -1 } } } },
+    logger,
+  });
 
   expect(await cluster.records('orders')).toMatchObject([{ key: 'k', value: '{"id":1152921504606846976}', timestamp: 5000 }]);
   expect(warnings.filter((message) => message.endsWith('Add security: {} to the options.'))).toHaveLength(2);

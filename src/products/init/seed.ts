@@ -1,6 +1,7 @@
 import { describeSettings } from '#admin';
 import {
   type Cluster,
+  createExpiryCheck,
   createWriter,
   earliestTimestamp,
   estimateRecordSize,
@@ -48,6 +49,7 @@ export async function seedTopic(cluster: Cluster, { name, records, place }: Desc
       throw new InitError([place.at('records').describe(undefined, `the topic has no partition ${missing}`, 'Add partitions')]);
     const seeds = ends.map((_, partition) => byPartition.get(partition) ?? []);
     if (!(await endsWithSeeds(cluster, topic, seeds, ends))) return false;
+    if (!isEmptied) await refuseExpired(cluster, { name, records, place });
     const settings = await describeSettings(cluster, { kind: 'topic', name });
     // Use at most half of `max.message.bytes`, because the size of a batch is only estimated.
     const batchBytes = Math.min(maxBatchBytes, Number(settings.find(({ name }) => name === 'max.message.bytes')!.value) / 2);
@@ -57,6 +59,19 @@ export async function seedTopic(cluster: Cluster, { name, records, place }: Desc
     for (const outcome of await Promise.allSettled(writes)) if (outcome.status === 'rejected') throw outcome.reason;
     return true;
   });
+}
+
+/** @throws InitError if retention would delete a seed record at once */
+async function refuseExpired(
+  cluster: Cluster,
+  { name, records, place }: Pick<DescribedTopic, 'name' | 'records' | 'place'>,
+): Promise<void> {
+  const check = createExpiryCheck(cluster, name);
+  for (const { timestamp } of records) {
+    const problem = await check(timestamp);
+    const fix = "To keep it, add retention.ms: -1 to the topic's config, or remove the timestamps";
+    if (problem !== undefined) throw new InitError([place.at('records').describe(undefined, problem, fix)]);
+  }
 }
 
 /** True if a conditional append has failed because the log did not end at the expected offset. */

@@ -87,16 +87,16 @@ test('a topic restore blocks producers and other restores, and resumes after an 
   await expect(restoreTopic(cluster, point, options)).rejects.toThrow('has had records');
 });
 
-test('a restore into an existing empty topic adds the missing partitions and settings, and warns about old records', async () => {
+test('a restore into an existing empty topic adds the missing partitions and settings, and can keep expired records', async () => {
   await createTopic(cluster, { name: 'empty', partitions: 1, settings: { 'segment.ms': '77777' } });
   const settings = { 'segment.ms': '11111', 'retention.ms': '60000' };
   const point = fakePoint([{ batches: [batchAt(0n)] }, { batches: [batchAt(3n, { timestamp: 1000 })] }], { settings });
 
-  const { warnings } = await restoreTopic(cluster, point, { topic: 'orders', as: 'empty' });
+  await expect(restoreTopic(cluster, point, { topic: 'orders', as: 'empty' })).rejects.toThrow('orders has retention.ms=60000');
+  await restoreTopic(cluster, point, { topic: 'orders', as: 'empty', keepExpired: true });
 
   expect([await offsetsOf('empty'), await offsetsOf('empty', 0n, 1)]).toEqual([[0n], [3n]]);
-  await expect.poll(() => ownSettingsOf('empty')).toEqual({ ...settings, 'segment.ms': '77777' });
-  expect(warnings[0]).toContain('config set topic empty retention.ms=-1');
+  await expect.poll(() => ownSettingsOf('empty')).toEqual({ 'retention.ms': '-1', 'segment.ms': '77777' });
 });
 
 test('a tiered topic is restored as an ordinary topic if the cluster has no bucket', async () => {

@@ -1,4 +1,12 @@
-import { BucketError, type PointChoice, type RestoredPartition, type RestorePoint, type RestoreSource, takeOverToken } from '#bucket';
+import {
+  BucketError,
+  type ExpiryChoice,
+  type PointChoice,
+  type RestoredPartition,
+  type RestorePoint,
+  type RestoreSource,
+  takeOverToken,
+} from '#bucket';
 import { EffectiveConfigs, encodeRecord, imageToRecords, type MetadataImage, metadataVersionOf } from '#metadata';
 import { background, type Platform } from '#platform';
 import { metadataLogConfig, metadataTopicName, writeNewQuorum } from '#raft';
@@ -6,6 +14,7 @@ import { checkDataFormat, LogDirectory, type PartitionLog, readCleanShutdownMark
 import { transactionsTopic } from '../apis/coordination/internal-topics.ts';
 import { clusterIdOf, newOrigin, originOf, randomOf } from './cluster-id.ts';
 import { fenceProducers } from './fence-producers.ts';
+import { keepExpiredRecords } from './keep-expired.ts';
 import { type ClusterShape, createMetadata, initialBrokerEpoch } from './new-metadata.ts';
 import { RestoreError } from './restore-error.ts';
 import { isRestored, type LogRestore, restoreLogs } from './restore-log.ts';
@@ -32,7 +41,7 @@ const tailCacheBytes = 8 * mib;
 /** Interval between checkpoints. If a restore crashes, the next run repeats the partitions that were finished after the last checkpoint. */
 const checkpointIntervalMs = 2000;
 
-export interface RestoreOptions extends ClusterShape {
+export interface RestoreOptions extends ClusterShape, ExpiryChoice {
   readonly platform: Pick<Platform, 'clock' | 'log' | 'random'>;
   /** The backup to restore from. The caller must close it. */
   readonly source: RestoreSource;
@@ -58,6 +67,8 @@ export interface RestorePlan {
   readonly clusterId: string;
   /** The metadata of the new cluster. */
   readonly image: MetadataImage;
+  /** The topics that got `retention.ms=-1`. The restores of the other brokers need this list. */
+  readonly keptTopics: readonly string[];
   /** Approximate size of the download. */
   readonly bytes: number;
   /** Notes about the restore to show to the user, as full sentences. */
@@ -73,7 +84,7 @@ interface Content extends Omit<RestorePlan, 'bytes'> {
 /**
  * Writes the data directories of a new cluster with the content of a restore point. The directories look as if the cluster was shut down
  * cleanly. The brokers can start at any addresses. No broker can start until all directories are complete.
- * @throws RestoreError, BucketError, DamagedPointError, ObjectStoreError, DiskError, LogDirectoryError, KafkaError KAFKA_STORAGE_ERROR; the
+ * @throws RestoreError, ExpiredRecordsError, BucketError, DamagedPointError, ObjectStoreError, DiskError, LogDirectoryError, KafkaError KAFKA_STORAGE_ERROR; the
  * reason of the signal
  */
 export async function restoreDirectories(options: RestoreOptions): Promise<RestorePlan> {
@@ -82,7 +93,7 @@ export async function restoreDirectories(options: RestoreOptions): Promise<Resto
   if (marker === undefined) for (const target of options.targets) checkEmpty(target);
   const choice = JSON.stringify(options.choice ?? {});
   const content = await chooseContent(options, marker, choice);
-  const { point, clusterId, image } = content;
+  const { point, clusterId, image, keptTopics } = content;
   const isResumed = marker?.clusterId === clusterId;
   const targets = options.targets.filter((target) => !(isResumed && isFinished(target, marker)));
   for (const target of targets) checkEmpty(target);
@@ -96,6 +107,7 @@ export async function restoreDirectories(options: RestoreOptions): Promise<Resto
     point,
     clusterId,
     image,
+    keptTopics,
     bytes: sumBytes(partitions),
     notes: [...(marker === undefined ? [] : [resumeNote]), ...content.notes],
   };
@@ -141,11 +153,12 @@ async function createContent(point: RestorePoint, earlierId: string | undefined,
     topicDefaults: point.topicDefaults,
     offsetsRetentionMinutes: point.offsetsRetentionMinutes,
   };
-  const { image, firstProducerId, notes } = await platform.clock.scheduler.run(createMetadata(old, options, input));
+  const { firstProducerId, notes, ...created } = await platform.clock.scheduler.run(createMetadata(old, options, input));
+  const { image, keptTopics } = await keepExpiredRecords(point, created.image, options, platform.clock);
   const records = await platform.clock.scheduler.map(imageToRecords(image), (record) => encodeRecord(record, metadataVersionOf(image)));
   const partitions = old.topics.byName(transactionsTopic.name)?.partitions.length ?? 1;
   const transactionRecords = fenceProducers(transactions, { partitions, firstProducerId, timeMs: point.timeMs });
-  return { point, clusterId: clusterIdOf(origin, point.sequence, records), image, notes, records, transactionRecords };
+  return { point, clusterId: clusterIdOf(origin, point.sequence, records), image, keptTopics, notes, records, transactionRecords };
 }
 
 async function writeDirectories(content: Content, partitions: readonly RestoredPartition[], options: RestoreOptions): Promise<void> {

@@ -38,16 +38,13 @@ export function sendRestoredRecords(target: RestoreTarget, records: Buffer | nul
   });
 }
 
-/**
- * Appends the batches of a restore point that the partition lacks.
- * @returns the oldest `maxTimestamp` among the batches that were read; undefined if no batch has a timestamp
- */
+/** Appends the batches of a restore point that the partition lacks. */
 export async function restorePartition(
   target: RestoreTarget,
   point: Pick<RestorePoint, 'read'>,
   stored: RestoredPartition,
   { signal, onBytes }: PartitionRestoreOptions,
-): Promise<number | undefined> {
+): Promise<void> {
   const state = await sendRestoredRecords(target, null);
   let end = state.endOffset;
   const send = async (batches: readonly RecordBatch[]) => {
@@ -65,12 +62,8 @@ export async function restorePartition(
   const startOffset = isWithinMarkers ? stored.startOffset : maxOffset(stored.startOffset, state.lastStableOffset);
   let doneBytes = Math.floor(stored.bytes * shareBelow(stored, startOffset));
   onBytes(doneBytes);
-  let oldestMs: number | undefined;
   for await (const records of point.read({ ...stored, startOffset })) {
-    const batches = [...batchesIn(records)];
-    for (const { maxTimestamp, recordCount } of batches)
-      if (recordCount > 0 && maxTimestamp >= 0n) oldestMs = Math.min(oldestMs ?? Number.POSITIVE_INFINITY, Number(maxTimestamp));
-    await send(batches);
+    await send([...batchesIn(records)]);
     const bytes = Math.min(records.length, stored.bytes - doneBytes);
     doneBytes += bytes;
     onBytes(bytes);
@@ -78,7 +71,6 @@ export async function restorePartition(
   // Append an empty batch to reach the end offset in the backup. Compaction or retention may have removed the last records.
   if (end < stored.endOffset) await send([emptyBatch(stored.endOffset - 1n, stored.endOffset)]);
   onBytes(stored.bytes - doneBytes);
-  return oldestMs;
 }
 
 /**

@@ -62,6 +62,18 @@ export async function reserveTopic(cluster: Cluster, layout: TopicLayout, restor
   return awaitTopic(cluster, name, partitions);
 }
 
+/** Returns the effective settings that a topic will have after {@link reserveTopic}. Changes nothing. */
+export async function readFutureSettings(
+  cluster: Cluster,
+  { name, settings }: Pick<TopicLayout, 'name' | 'settings'>,
+): Promise<Map<string, string | null>> {
+  const current = (await lookUpTopic(cluster, name)) && (await describeSettings(cluster, { kind: 'topic', name }));
+  const created = current ? undefined : await createTopic(cluster, { name, partitions: 1 }, { isDryRun: true }).catch(falseIfItExists);
+  const pairs = (list: readonly { name: string; value: string | null }[] = []) => list.map((each) => [each.name, each.value] as const);
+  const own = current?.filter(({ source }) => source === 'topic');
+  return new Map([...pairs(current ?? (created || undefined)?.configs ?? []), ...Object.entries(settings), ...pairs(own)]);
+}
+
 async function reserveEmptyTopic(cluster: Cluster, topic: KnownTopic, layout: TopicLayout, restoreId: string): Promise<void> {
   const { name } = topic;
   const current = await describeSettings(cluster, { kind: 'topic', name });

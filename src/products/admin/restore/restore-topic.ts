@@ -1,14 +1,15 @@
 /** Brings one topic of a restore point back into a running cluster. */
 
-import type { RestoredPartition, RestorePoint } from '#bucket';
-import { type Cluster, deleteRecordsBefore, readMetadata, readTopicSettings } from '#client';
+import { chooseKeptTopics, type ExpiryChoice, type RestoredPartition, type RestorePoint } from '#bucket';
+import { alterSettings, type Cluster, deleteRecordsBefore, readMetadata, readTopicSettings } from '#client';
 import { managedByRegistry, replicationFactorOf, restoreInProgress, type TopicImage } from '#metadata';
 import { KafkaError } from '#protocol';
-import { formatBytes, formatSetting, pluralize } from '#text';
+import { restoreLimits } from '#protocol/extensions/restore-records.ts';
+import { formatBytes, pluralize } from '#text';
 import { commandLine } from '#util';
 import { isSystemTopic } from '../list-topics.ts';
 import { restorePartition } from './partition-restore.ts';
-import { readRestoreId, reserveTopic, setRestoreId, type TopicLayout } from './reserve-topic.ts';
+import { readFutureSettings, readRestoreId, reserveTopic, setRestoreId, type TopicLayout } from './reserve-topic.ts';
 import { commitStoredOffsets, type RestoredGroups, readStoredOffsets } from './restored-offsets.ts';
 
 /** How many partitions are restored at once. Each of them holds the data of several bucket reads in memory. */
@@ -23,7 +24,7 @@ const omittedSettings: ReadonlySet<string> = new Set([
   'follower.replication.throttled.replicas',
 ]);
 
-export interface TopicRestoreOptions {
+export interface TopicRestoreOptions extends ExpiryChoice {
   /** The name of the topic in the restore point. */
   readonly topic: string;
   /** Name of the restored topic in the cluster. Default: its name in the backup. */
@@ -38,10 +39,12 @@ export interface TopicRestoreResult {
   readonly partitions: number;
   readonly bytes: number;
   readonly groups: RestoredGroups;
+  /** Whether the topic got `retention.ms=-1`. */
+  readonly keepsExpired: boolean;
   readonly warnings: readonly string[];
 }
 
-type Point = Pick<RestorePoint, 'sequence' | 'timeMs' | 'partitions' | 'read' | 'readMetadata' | 'topicDefaults'>;
+type Point = Pick<RestorePoint, 'sequence' | 'timeMs' | 'partitions' | 'read' | 'readTimeline' | 'readMetadata' | 'topicDefaults'>;
 
 /** The source of the unfinished restore into a topic; undefined if there is none. */
 export async function findUnfinishedRestore(cluster: Cluster, name: string): Promise<{ topic: string; sequence: number } | undefined> {
@@ -52,7 +55,7 @@ export async function findUnfinishedRestore(cluster: Cluster, name: string): Pro
 /**
  * Restores a topic with its offsets, timestamps and settings. After a failure, the topic stays closed to producers, and a call with the
  * same point continues the restore.
- * @throws TopicInUseError; DamagedPointError; KafkaError; NetworkError; the reason of the signal
+ * @throws TopicInUseError; ExpiredRecordsError; DamagedPointError; KafkaError; NetworkError; the reason of the signal
  */
 export async function restoreTopic(cluster: Cluster, point: Point, options: TopicRestoreOptions): Promise<TopicRestoreResult> {
   const { topic: sourceName, as: name = sourceName, restoresOffsets = true, signal, onProgress } = options;
@@ -66,6 +69,15 @@ export async function restoreTopic(cluster: Cluster, point: Point, options: Topi
   const offsets = restoresOffsets ? await readStoredOffsets(point, source) : [];
   const restoreId = `${sourceName} from point ${point.sequence} at ${new Date(point.timeMs).toISOString()}`;
   const layout = await planLayout(cluster, name, source, new Map([...point.topicDefaults, ...image.configs.of('topic', sourceName)]));
+  const future = await readFutureSettings(cluster, layout);
+  const kept = await chooseKeptTopics(
+    point,
+    ({ topicId }) => (topicId === source.id ? future : undefined),
+    options,
+    cluster.clock,
+    restoreLimits.bytes,
+  );
+  const keepsExpired = kept.includes(sourceName);
   signal?.throwIfAborted();
 
   const warnings: string[] = [];
@@ -76,26 +88,27 @@ export async function restoreTopic(cluster: Cluster, point: Point, options: Topi
     warnings.push(`${name} keeps all records on the disks, because this cluster does not accept ${tieredSetting}.`);
     return reserveTopic(cluster, { ...layout, settings }, restoreId);
   });
+  if (keepsExpired) await alterSettings(cluster, { kind: 'topic', name }, { 'retention.ms': '-1' });
   let bytes = 0;
   const onBytes = (count: number) => {
     bytes += count;
     onProgress?.(bytes);
   };
-  const oldestTimes = await cluster.clock.scheduler.map(
+  await cluster.clock.scheduler.forEach(
     stored,
     (range) => restorePartition({ cluster, topic, partition: range.partition, restoreId }, point, range, { signal, onBytes }),
     { parallel: parallelPartitions },
   );
   await raiseStartOffsets(cluster, name, stored);
   const groups = await commitStoredOffsets(cluster, name, offsets);
-  warnings.push(...(await findRetentionWarnings(cluster, name, stored, oldestTimes)));
+  warnings.push(...(await findRetentionWarnings(cluster, name, stored)));
   await setRestoreId(cluster, name, null);
 
   const [replicas, oldReplicas] = [topic.partitions[0]!.replicas.length, replicationFactorOf(source.partitions[0]!)];
   if (replicas < oldReplicas) warnings.push(`${name} has ${pluralize(replicas, 'replica')} instead of ${oldReplicas}.`);
   if (image.configs.of('topic', sourceName).has(restoreInProgress))
     warnings.push(`${sourceName} was itself being restored at that time, so it may lack records.`);
-  return { partitions: layout.partitions, bytes, groups, warnings };
+  return { partitions: layout.partitions, bytes, groups, keepsExpired, warnings };
 }
 
 async function planLayout(cluster: Cluster, name: string, source: TopicImage, configs: ReadonlyMap<string, string>): Promise<TopicLayout> {
@@ -111,22 +124,11 @@ async function raiseStartOffsets(cluster: Cluster, topic: string, stored: readon
   for (const result of await deleteRecordsBefore(cluster, starts)) if ('error' in result) throw result.error;
 }
 
-async function findRetentionWarnings(
-  cluster: Cluster,
-  name: string,
-  stored: readonly RestoredPartition[],
-  oldestTimes: readonly (number | undefined)[],
-): Promise<string[]> {
-  const settings = (await readTopicSettings(cluster, [name], ['cleanup.policy', 'retention.ms', 'retention.bytes'])).get(name);
-  if (!settings?.get('cleanup.policy')?.includes('delete')) return [];
-  const [retentionMs, retentionBytes] = [Number(settings.get('retention.ms')), Number(settings.get('retention.bytes'))];
-  const now = cluster.clock.now();
-  const warn = (setting: string, limit: string) =>
-    `Retention will soon delete restored records, because they exceed ${setting}=${limit}. To keep them, run now: ${commandLine`config set topic ${name} ${setting}=-1`}`;
-  const isTooOld = retentionMs >= 0 && oldestTimes.some((oldestMs = now) => now - oldestMs > retentionMs);
-  const isTooLarge = retentionBytes >= 0 && stored.some(({ bytes }) => bytes > retentionBytes);
+async function findRetentionWarnings(cluster: Cluster, name: string, stored: readonly RestoredPartition[]): Promise<string[]> {
+  const settings = (await readTopicSettings(cluster, [name], ['cleanup.policy', 'retention.bytes'])).get(name);
+  const limit = Number(settings?.get('retention.bytes'));
+  if (!settings?.get('cleanup.policy')?.includes('delete') || limit < 0 || stored.every(({ bytes }) => bytes <= limit)) return [];
   return [
-    ...(isTooOld ? [warn('retention.ms', formatSetting('retention.ms', String(retentionMs)))] : []),
-    ...(isTooLarge ? [warn('retention.bytes', formatBytes(retentionBytes))] : []),
+    `Retention will soon delete restored records, because they exceed retention.bytes=${formatBytes(limit)}. To keep them, run now: ${commandLine`config set topic ${name} retention.bytes=-1`}`,
   ];
 }

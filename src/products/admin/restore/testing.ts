@@ -39,6 +39,8 @@ export function fakePoint(logs: readonly FakeLog[], more: { settings?: Record<st
     timeMs: 1_000_000,
     partitions: () => partitions,
     readMetadata: async () => ({ records, image: applyRecords(records) }),
+    readTimeline: async ({ logId }: RestoredPartition) =>
+      all[logId]!.batches.map((batch) => ({ maxTimestamp: new RecordBatch(batch).maxTimestamp, bytes: batch.length })),
     async *read({ logId, startOffset }: RestoredPartition) {
       yield* all[logId]!.batches.filter((batch) => new RecordBatch(batch).lastOffset >= startOffset);
     },

@@ -5,7 +5,7 @@ import { nodePlatform } from '#platform';
 import { datetimeExamples, formatBytes, parseTime, pluralize } from '#text';
 import { quoteForShell } from '#util';
 import { CliError, UsageError } from '../cli-error.ts';
-import { type BucketFlags, openBucket } from '../common/bucket-flags.ts';
+import { type BucketFlags, type ExpiryFlags, openBucket, readExpiryFlags } from '../common/bucket-flags.ts';
 import {
   checkBrokerDirectory,
   checkClusterDirectory,
@@ -26,7 +26,7 @@ export interface PointFlags {
   readonly incomplete?: boolean;
 }
 
-export interface RestoreFlags extends BucketFlags, PointFlags {
+export interface RestoreFlags extends BucketFlags, PointFlags, ExpiryFlags {
   readonly count?: string;
   readonly data?: string;
   readonly id?: string;
@@ -55,7 +55,7 @@ export async function restoreCluster(flags: RestoreFlags): Promise<ExitCode> {
   const options = { platform, choice, count, targets, replicationFactor, excludedTopics: flags.excludeTopic, clusterId: flags.clusterId };
   const { plan, head } = await withRestoreSource(access, platform, (source) =>
     withInterruption(source.bucket, `The restore was interrupted. ${howToContinue}`, async (signal) => ({
-      plan: await restoreWithProgress({ ...options, source, signal }),
+      plan: await restoreWithProgress({ ...options, ...readExpiryFlags(flags), source, signal }),
       head: source.catalog.head!,
     })),
   );
@@ -119,7 +119,7 @@ function startCommand({ count, id, data }: { count: number; id: number | undefin
   return [`kafka-lite-cluster ${command} --data=${quoteForShell(data)}`, ...flags].join(' ');
 }
 
-function restoreCommand(flags: RestoreFlags, { point, clusterId }: RestorePlan, bucket: readonly string[]): string {
+function restoreCommand(flags: RestoreFlags, { point, clusterId, keptTopics }: RestorePlan, bucket: readonly string[]): string {
   const { count, id, data, replicationFactor, excludeTopic = [] } = flags;
   return [
     'kafka-lite-cluster restore',
@@ -129,6 +129,7 @@ function restoreCommand(flags: RestoreFlags, { point, clusterId }: RestorePlan, 
     `--count=${count}`,
     ...(replicationFactor === undefined ? [] : [`--replication-factor=${replicationFactor}`]),
     ...excludeTopic.map((name) => `--exclude-topic=${name}`),
+    ...(keptTopics.length === 0 ? [] : [`--keep-expired=${keptTopics.join(',')}`]),
     `--cluster-id=${clusterId} --id=${id}`,
     ...(data === undefined ? [] : [`--data=${quoteForShell(data)}`]),
   ].join(' ');

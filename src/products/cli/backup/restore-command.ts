@@ -1,5 +1,5 @@
 import { CliError } from '../cli-error.ts';
-import { addBucketFlags } from '../common/bucket-flags.ts';
+import { addBucketFlags, addExpiryFlags } from '../common/bucket-flags.ts';
 import { addClusterOptions, collectValues } from '../common/command-help.ts';
 import { exitCodes, exitCodesHelp } from '../exit-codes.ts';
 import type { Command } from '../parser.ts';
@@ -22,7 +22,7 @@ export function addRestoreCommand(program: Command): void {
     .option('--topic <name>', 'restore only this topic, into a running cluster')
     .option('--as <name>', 'with --topic: give the topic another name')
     .option('--no-offsets', 'with --topic: do not restore the committed offsets of groups');
-  addClusterOptions(command)
+  addClusterOptions(addExpiryFlags(command))
     .addHelpText(
       'after',
       `

@@ -1,7 +1,7 @@
 /** With `--restore-if-empty`, one command line works for the first start, for normal restarts, and for a start after all data was lost. */
 import type { Disk, Platform } from '#platform';
 import { CliError } from '../cli-error.ts';
-import { type BucketFlags, findBucketUrl } from '../common/bucket-flags.ts';
+import { type BucketFlags, type ExpiryFlags, findBucketUrl } from '../common/bucket-flags.ts';
 import { hasBrokerData, hasUnfinishedRestore } from '../data-directories.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { NewBrokers } from './take-over.ts';
@@ -30,6 +30,6 @@ export function needsRestore(disk: Disk, directories: readonly string[]): boolea
  * Takes over the bucket, and restores all brokers of a cluster. The restore code is loaded only if the brokers have no data. @throws
  * CliError
  */
-export async function restoreIfEmpty(flags: BucketFlags, brokers: NewBrokers, platform: Platform): Promise<void> {
+export async function restoreIfEmpty(flags: BucketFlags & ExpiryFlags, brokers: NewBrokers, platform: Platform): Promise<void> {
   await (await import('./take-over.ts')).takeOverBucket(flags, brokers, platform);
 }

@@ -1,6 +1,7 @@
 import { findUnfinishedRestore, restoreTopic, TopicInUseError, type TopicRestoreResult } from '#admin';
 import {
   DamagedPointError,
+  ExpiredRecordsError,
   findIncarnations,
   type PointChoice,
   type RestorePoint,
@@ -14,16 +15,23 @@ import { findSimilarNames, formatBytes, pluralize } from '#text';
 import { commandLine } from '#util';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
-import { type BucketFlags, explainBucketError, openBucket } from '../common/bucket-flags.ts';
+import { type BucketFlags, type ExpiryFlags, explainBucketError, openBucket, readExpiryFlags } from '../common/bucket-flags.ts';
 import { progressBar } from '../common/progress.ts';
 import { asCliError, withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printJson, printNotice } from '../print.ts';
 import { withInterruption } from './interruption.ts';
 import { type PointFlags, readPointChoice } from './restore-cluster.ts';
-import { describePoint, findWarnings, progressLineIntervalMs, withRestoreSource } from './restore-with-progress.ts';
+import {
+  describePoint,
+  explainKeptTopic,
+  explainRestoreError,
+  findWarnings,
+  progressLineIntervalMs,
+  withRestoreSource,
+} from './restore-with-progress.ts';
 
-export interface RestoreTopicFlags extends AdminFlags, BucketFlags, PointFlags {
+export interface RestoreTopicFlags extends AdminFlags, BucketFlags, PointFlags, ExpiryFlags {
   readonly topic: string;
   readonly as?: string;
   readonly offsets?: boolean;
@@ -104,7 +112,14 @@ async function restoreWithProgress(
   const total = point.partitions().reduce((sum, partition) => sum + (partition.topic === topic ? partition.bytes : 0), 0);
   const progress = await progressBar(`Restoring ${as ?? topic}`, total, formatBytes, { lineIntervalMs: progressLineIntervalMs });
   try {
-    return await restoreTopic(cluster, point, { topic, as, restoresOffsets, signal, onProgress: (done) => progress.at(done) });
+    return await restoreTopic(cluster, point, {
+      topic,
+      as,
+      restoresOffsets,
+      ...readExpiryFlags(flags),
+      signal,
+      onProgress: (done) => progress.at(done),
+    });
   } finally {
     progress.end();
   }
@@ -113,6 +128,7 @@ async function restoreWithProgress(
 /** Extends an error with advice on the next step. */
 async function explainFailure(cluster: Cluster, source: RestoreSource, flags: RestoreTopicFlags, error: unknown): Promise<unknown> {
   const { topic, as: name = topic } = flags;
+  if (error instanceof ExpiredRecordsError) return explainRestoreError(error);
   const failure = asCliError(explainBucketError(error));
   const unfinished = await findUnfinishedRestore(cluster, name).catch(ignoreError);
   const deleteIt = commandLine`topic delete ${name}`;
@@ -148,6 +164,7 @@ function printResult({ topic, as: name = topic, json }: RestoreTopicFlags, point
     if (groups.restored.length > 0)
       print(`Restored the offsets of ${pluralize(groups.restored.length, 'group')}: ${groups.restored.join(', ')}.\n`);
   }
+  if (result.keepsExpired) printNotice(`note: ${explainKeptTopic(name)}`);
   for (const { groupId, reason } of groups.skipped) printNotice(`warning: skipped the offsets of group ${groupId}: ${reason}.`);
   for (const warning of warnings) printNotice(`warning: ${warning}`);
 }

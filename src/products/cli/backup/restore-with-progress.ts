@@ -5,6 +5,7 @@ import {
   type BucketAccess,
   DamagedPointError,
   type EntryHead,
+  ExpiredRecordsError,
   type PointChoice,
   type RestorePoint,
   RestoreSource,
@@ -14,6 +15,7 @@ import type { Platform } from '#platform';
 import { KafkaError } from '#protocol';
 import { LogDirectoryError } from '#storage';
 import { formatBytes, formatDuration } from '#text';
+import { commandLine } from '#util';
 import { CliError } from '../cli-error.ts';
 import { explainBucketError } from '../common/bucket-flags.ts';
 import { type Progress, progressBar } from '../common/progress.ts';
@@ -24,6 +26,9 @@ import { warnAboutRevokedAccess } from './revoked-access.ts';
 
 export const progressLineIntervalMs = 10_000;
 export const howToContinue = 'Run the same command again to continue.';
+const expiryChoices = `Run the same command with one of these flags:
+  --keep-expired   keeps the records, and sets retention.ms=-1 for these topics
+  --allow-expired  lets retention delete the records`;
 const adminLogin =
   'This cluster is secure, and all users keep their passwords. Start it with KAFKA_LITE_ADMIN=NAME:PASSWORD, the login of your admin at the restore point. ' +
   'If you lack that password, choose a new name. That works only at the first start. Clients need the new ca.pem.';
@@ -62,12 +67,13 @@ export async function restoreWithProgress(options: RestoreOptions): Promise<Rest
     const plan = await restoreDirectories({
       ...options,
       onPlan: async (planned) => {
-        const { point, bytes, notes, image } = planned;
+        const { point, bytes, notes, image, keptTopics } = planned;
         await options.onPlan?.(planned);
         printNotice(`Restoring ${describePoint(point)} from ${source.bucket.store.location}: ${formatBytes(bytes)}.`);
         for (const warning of await findWarnings(source, point, choice)) printNotice(`warning: ${warning}`);
         for (const warning of await warnAboutRevokedAccess(source, point, image)) printNotice(`warning: ${warning}`);
         for (const note of point.isSecure ? [...notes, adminLogin] : notes) printNotice(`note: ${note}`);
+        for (const topic of keptTopics) printNotice(`note: ${explainKeptTopic(topic)}`);
         totalBytes = bytes;
         progress = await progressBar('Restoring', bytes, formatBytes, { lineIntervalMs: progressLineIntervalMs });
       },
@@ -90,6 +96,11 @@ export function explainTakeOver(head: EntryHead): string {
     ? 'at once, because the original has stopped. If the original starts again, it accepts no more records'
     : `once the original has been silent for ${formatDuration(takeOverDelayMs(head) / 1000)}. The original then accepts no more records`;
   return `With the same --bucket, this cluster takes over the backup ${when}. A copy beside the original needs another prefix, or no --bucket.`;
+}
+
+/** Tells that `--keep-expired` has changed a topic, and how to undo that. */
+export function explainKeptTopic(topic: string): string {
+  return `${topic} now keeps all records, with retention.ms=-1. To limit that later, run: ${commandLine`config set topic ${topic} retention.ms=7d`}`;
 }
 
 export function describePoint({ sequence, timeMs }: RestorePoint): string {
@@ -115,6 +126,7 @@ export async function findWarnings(source: RestoreSource, point: RestorePoint, c
 /** Converts the errors of a restore to a CliError. Returns other errors unchanged. */
 export function explainRestoreError(error: unknown): unknown {
   const options = { cause: error };
+  if (error instanceof ExpiredRecordsError) return new CliError(`${error.message}.`, exitCodes.usage, { ...options, help: expiryChoices });
   if (error instanceof RestoreError) return new CliError(`${error.message}.`, exitCodes.usage, options);
   if (error instanceof LogDirectoryError) return new CliError(error.message, exitCodes.usage, options);
   if (error instanceof KafkaError) return new CliError(`${error.message}. ${howToContinue}`, exitCodes.failed, options);

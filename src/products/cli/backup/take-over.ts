@@ -2,7 +2,7 @@ import { succeedOwner } from '#broker/restore/index.ts';
 import { Bucket } from '#bucket';
 import { readConfig } from '#metadata';
 import { LogLimiter, type Platform } from '#platform';
-import { type BucketFlags, openBucket } from '../common/bucket-flags.ts';
+import { type BucketFlags, type ExpiryFlags, openBucket, readExpiryFlags } from '../common/bucket-flags.ts';
 import { printNotice } from '../print.ts';
 import { requireSameSecurity, type StartSecurity } from '../same-security.ts';
 import { keepProcessAlive } from '../signals.ts';
@@ -22,7 +22,7 @@ export interface NewBrokers extends WaitingListeners {
  * ports of the brokers answer health checks.
  * @throws CliError if the bucket cannot be read. Starting an empty cluster instead would hide the data loss from the clients
  */
-export async function takeOverBucket(flags: BucketFlags, newBrokers: NewBrokers, platform: Platform): Promise<void> {
+export async function takeOverBucket(flags: BucketFlags & ExpiryFlags, newBrokers: NewBrokers, platform: Platform): Promise<void> {
   const { brokers, properties, security } = newBrokers;
   const targets = brokers.map(({ id, directory }) => ({ id, disk: platform.disk, path: directory! }));
   // Require that the directory of a `file:` URL exists. If it is missing, its disk may not be mounted yet.
@@ -45,7 +45,7 @@ export async function takeOverBucket(flags: BucketFlags, newBrokers: NewBrokers,
       restore: async (options) => {
         server!.reason = 'this broker restores the backup';
         const shape = { count: targets.length, firstId: targets[0]!.id, properties };
-        const { point } = await restoreWithProgress({ ...options, ...shape, platform, targets });
+        const { point } = await restoreWithProgress({ ...options, ...shape, ...readExpiryFlags(flags), platform, targets });
         if (!point.isFinal)
           printNotice(
             `warning: The previous cluster has not stopped cleanly. Its records after ${new Date(point.timeMs).toISOString()} are not in the backup.`,

@@ -1,10 +1,10 @@
-import { addBucketFlags, type BucketFlags } from '../common/bucket-flags.ts';
+import { addBucketFlags, addExpiryFlags, type BucketFlags, type ExpiryFlags } from '../common/bucket-flags.ts';
 import { collectValues } from '../common/command-help.ts';
 import { addLogLevelFlag } from '../common/log-level-flag.ts';
 import type { Command } from '../parser.ts';
 
 /** The flags that `broker` and `up` share. */
-export interface SharedBrokerFlags extends BucketFlags {
+export interface SharedBrokerFlags extends BucketFlags, ExpiryFlags {
   data?: string;
   memory?: boolean;
   listen?: string[];
@@ -41,5 +41,5 @@ export function addBrokerOptions(command: Command, { advertise, config, logLevel
     '--restore-if-empty',
     'without any data, first restore the cluster from --bucket',
   );
-  return addLogLevelFlag(command, logLevel);
+  return addLogLevelFlag(addExpiryFlags(command), logLevel);
 }

@@ -1,6 +1,6 @@
 /** The flags that name a bucket. Every --help loads this file, so it imports `#bucket` only on demand. */
 
-import type { BucketAccess } from '#bucket';
+import type { BucketAccess, ExpiryChoice } from '#bucket';
 import {
   DiskError,
   type Environment,
@@ -10,6 +10,7 @@ import {
   type ObjectStoreOptions,
   openObjectStore,
 } from '#platform';
+import { splitList } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Command } from '../parser.ts';
@@ -27,6 +28,22 @@ export function addBucketFlags(command: Command, purpose = 'bucket of the backup
   return command
     .option('--bucket <url>', `${purpose}: s3://name/prefix or file:///path (or ${urlVariable})`)
     .option('--bucket-key-file <file>', `file with the key of an encrypted backup (or ${keyVariable})`);
+}
+
+export interface ExpiryFlags {
+  keepExpired?: true | string;
+  allowExpired?: boolean;
+}
+
+/** Adds the flags that choose what happens to restored records that are older than their retention. */
+export function addExpiryFlags(command: Command): Command {
+  return command
+    .option('--keep-expired [topic,...]', 'keep restored records that are older than their retention: set retention.ms=-1 for their topics')
+    .option('--allow-expired', 'let retention delete such records after the restore');
+}
+
+export function readExpiryFlags({ keepExpired, allowExpired }: ExpiryFlags): ExpiryChoice {
+  return { keepExpired: typeof keepExpired === 'string' ? splitList(keepExpired) : keepExpired, allowExpired };
 }
 
 /**

@@ -100,6 +100,7 @@ function addProduceCommand(program: Command): void {
     .option('-H, --header <name=value>', 'a header for all records (repeatable)', collectValues)
     .option('-Z, --tombstone', 'treat empty values as null')
     .option('--timestamp <time>', 'timestamp for records without one (default: now)')
+    .option('--allow-expired', "also write records that are older than the topic's retention, which deletes them at once")
     .option('-z, --compression <codec>', 'none, gzip, snappy, lz4 or zstd', 'none')
     .option('--acks <level>', 'all or 1; both wait for all in-sync replicas', 'all')
     .option('--no-idempotence', 'for clusters without idempotent producers: fail instead of retrying when a write may have succeeded')

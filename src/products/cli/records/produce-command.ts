@@ -1,5 +1,17 @@
 import { createPartitionFinder } from '#admin';
-import { type Cluster, ExactCopy, type KnownTopic, lookUpTopic, newIdentity, type ParsedRecord, Partitioner, Producer } from '#client';
+import {
+  adviseOnExpired,
+  type Cluster,
+  createExpiryCheck,
+  ExactCopy,
+  type ExpiryCheck,
+  type KnownTopic,
+  lookUpTopic,
+  newIdentity,
+  type ParsedRecord,
+  Partitioner,
+  Producer,
+} from '#client';
 import { describeStandardInput, ignoreError, nodePlatform, resultWithin, silentLogger } from '#platform';
 import type { RecordInput } from '#protocol';
 import { formatBytes, originOfDeadLetter, pluralize } from '#text';
@@ -37,6 +49,8 @@ interface ProduceTarget {
   readonly skipped: number;
 }
 
+type InputTarget = Omit<ProduceTarget, 'written' | 'skipped'>;
+
 /** `produce`: writes records from stdin to a topic. */
 export async function runProduce(argument: string | undefined, flags: ProduceFlags): Promise<ExitCode> {
   const name = topicNameFrom('produce', argument, flags.topic);
@@ -67,7 +81,14 @@ export async function runProduce(argument: string | undefined, flags: ProduceFla
     try {
       // The size of the input is known only if stdin is a file.
       const progress = await progressBar(name, bytes ?? 0, formatBytes);
-      await writeInput(cluster, target, encoder, plan, stopRequest, progress);
+      await writeInput(
+        cluster,
+        flags.allowExpired ? target : refuseExpired(target, createExpiryCheck(cluster, name), name, plan),
+        encoder,
+        plan,
+        stopRequest,
+        progress,
+      );
     } finally {
       stopRequest.removeHandlers();
       printSummary();
@@ -80,7 +101,7 @@ export async function runProduce(argument: string | undefined, flags: ProduceFla
 /** Writes records until the input ends or the user stops the program. If a record is invalid, all earlier records are still written. */
 async function writeInput(
   cluster: Cluster,
-  target: ProduceTarget,
+  target: InputTarget,
   encoder: InputEncoder,
   { input, text, key }: ProducePlan,
   stopRequest: StopRequest,
@@ -111,6 +132,21 @@ async function writeInput(
   } finally {
     await target.end().finally(() => progress.end());
   }
+}
+
+/** Ends the command before it writes a record that retention would delete at once. */
+function refuseExpired(target: ProduceTarget, check: ExpiryCheck, name: string, { timestamp }: ProducePlan): InputTarget {
+  const addUnless = (problem: string | undefined, record: ParsedRecord) => {
+    if (problem === undefined) return target.add(record);
+    throw new CliError(`${problem}.`, exitCodes.usage, { help: adviseOnExpired(name) });
+  };
+  return {
+    ...target,
+    add(record) {
+      const problem = check(record.timestamp ?? timestamp);
+      return problem instanceof Promise ? problem.then((found) => addUnless(found, record)) : addUnless(problem, record);
+    },
+  };
 }
 
 /** Adds defaults from the flags to each record, and chooses its partition. */

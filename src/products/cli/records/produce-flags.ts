@@ -17,6 +17,7 @@ export interface ProduceFlags extends AdminFlags, EncodingFlags {
   header?: string[];
   tombstone?: boolean;
   timestamp?: string;
+  allowExpired?: boolean;
   compression?: string;
   acks?: string;
   /** False if the user specified --no-idempotence. */

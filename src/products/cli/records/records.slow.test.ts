@@ -11,7 +11,15 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
   let server: string;
 
   beforeAll(async () => {
-    broker = runMain(['broker', '--id=1', '--port=0', '--memory', '--log-level=silent', '--config=transaction.state.log.num.partitions=1']);
+    broker = runMain([
+      'broker',
+      '--id=1',
+      '--port=0',
+      '--memory',
+      '--log-level=silent',
+      '--config=transaction.state.log.num.partitions=1',
+      '--config=log.retention.ms=-1',
+    ]);
     await broker.until('running on :');
     server = `-b=localhost:${/:(\d+)\n/.exec(broker.output)?.[1]}`.replace('=', '');
     for (const topic of ['orders', 'copy', 'typed', 'kept']) await run('', 'topic', 'create', topic, '--partitions=3');

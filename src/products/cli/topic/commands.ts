@@ -106,6 +106,7 @@ function addTopicCopyCommand(topic: Command): void {
       'also copy the committed offsets of these consumer groups, until they have members in the target cluster',
     )
     .option('--append', 'let a new copy append to a topic that already has records')
+    .option('--allow-expired', 'also copy records that the shorter retention of the target topic deletes at once')
     .option('-z, --compression <codec>', 'none, gzip, snappy, lz4 or zstd', 'none')
     .addHelpText(
       'after',

@@ -20,6 +20,7 @@ export interface CopyFlags extends AdminFlags {
   name?: string;
   follow?: boolean;
   append?: boolean;
+  allowExpired?: boolean;
   compression?: string;
   groups?: string;
 }
@@ -41,6 +42,7 @@ export function runCopy(sourceName: string, targetName: string | undefined, flag
         target: { cluster: target, topic: to },
         name: flags.name ?? `copy-of-${sourceName}`,
         mayAppend: flags.append === true,
+        allowExpired: flags.allowExpired,
         compression,
         follows: flags.follow === true,
         groups: splitList(flags.groups),

@@ -1223,6 +1223,8 @@ export interface RouteMethods {
     timestamp?: number;
     /** Header for records without headers, as `name:value` */
     header?: string | string[];
+    /** Also write records that are older than the topic's `retention.ms`, and so are deleted at once */
+    allowExpired?: boolean;
     /** `false` writes JSON and text as they are. `true` requires a schema, and also encodes records that have an `offset` */
     encode?: boolean;
     /** Subject whose schema encodes the values. Default: `TOPIC-value`, if it exists */
@@ -1257,6 +1259,8 @@ export interface RouteMethods {
     timestamp?: number;
     /** Header for records without headers, as `name:value` */
     header?: string | string[];
+    /** Also write records that are older than the topic's `retention.ms`, and so are deleted at once */
+    allowExpired?: boolean;
     /** `false` writes JSON and text as they are. `true` requires a schema, and also encodes records that have an `offset` */
     encode?: boolean;
     /** Subject whose schema encodes the values. Default: `TOPIC-value`, if it exists */
@@ -1999,7 +2003,7 @@ export const routes: Readonly<Record<string, RouteCall>> = {
   updateBrokerConfig: {"method":"PATCH","path":"/v1/brokers/{broker}/config","body":"config","query":["dryRun"],"result":"nothing"},
   getClusterConfig: {"method":"GET","path":"/v1/cluster/config","result":"json"},
   updateClusterConfig: {"method":"PATCH","path":"/v1/cluster/config","body":"config","query":["dryRun"],"result":"nothing"},
-  writeRecords: {"method":"POST","path":"/v1/topics/{topic}/records","headers":{"idempotencyKey":"idempotency-key","ifMatch":"if-match"},"body":"records","query":["key","partition","timestamp","header","encode","valueSubject","valueVersion","valueSchemaId","valueMessage","keySubject","keyVersion","keySchemaId","keyMessage"],"result":"json"},
+  writeRecords: {"method":"POST","path":"/v1/topics/{topic}/records","headers":{"idempotencyKey":"idempotency-key","ifMatch":"if-match"},"body":"records","query":["key","partition","timestamp","header","allowExpired","encode","valueSubject","valueVersion","valueSchemaId","valueMessage","keySubject","keyVersion","keySchemaId","keyMessage"],"result":"json"},
   readRecord: {"method":"GET","path":"/v1/topics/{topic}/partitions/{partition}/records/{offset}","result":"response"},
   readRecords: {"method":"GET","path":"/v1/topics/{topic}/records","result":"records"},
   readRecordsPage: {"method":"GET","path":"/v1/topics/{topic}/records","result":"json"},

@@ -1,7 +1,7 @@
 import Type from 'typebox';
-import { estimateRecordSize, type ParsedRecord, RecordEncoder, type SchemaChoice, SchemaMismatch } from '#client';
+import { type ExpiryCheck, estimateRecordSize, type ParsedRecord, RecordEncoder, type SchemaChoice, SchemaMismatch } from '#client';
 import type { RecordPart } from '#schemas';
-import type { Task } from '#util';
+import { type Task, wait } from '#util';
 import { HttpProblem, httpProblemOfException, invalidRequestError } from '../errors/problem.ts';
 import type { RouteContext } from '../route/context.ts';
 import { text } from '../route/schemas.ts';
@@ -41,13 +41,15 @@ export type EncodingQuery = { readonly encode?: boolean } & { readonly [Name in 
 export class RequestEncoder {
   readonly #encoder: RecordEncoder;
   readonly #context: RouteContext;
+  readonly #expiryCheck: ExpiryCheck | undefined;
   /** Memory of the records that were encoded since the last {@link takeMemory}. */
   #bytes = 0;
   #addedBytes = 0;
 
   /** @throws HttpProblem 400 */
-  constructor(topic: string, query: EncodingQuery, context: RouteContext) {
+  constructor(topic: string, query: EncodingQuery & { readonly allowExpired?: boolean }, context: RouteContext) {
     this.#context = context;
+    this.#expiryCheck = query.allowExpired ? undefined : context.producer.createExpiryCheck(topic);
     const options = { topic, encode: query.encode, key: choiceOf('key', query), value: choiceOf('value', query) };
     this.#encoder = new RecordEncoder(schemaAccessOf(context), options);
   }
@@ -67,6 +69,14 @@ export class RequestEncoder {
     } catch (error) {
       throw toProblem(error);
     }
+  }
+
+  /** @throws HttpProblem 400 if retention would delete a record with this timestamp at once */
+  *checkTimestamp(timestamp: ParsedRecord['timestamp']): Task<void> {
+    const problem = yield* wait(this.#expiryCheck?.(timestamp));
+    if (problem === undefined) return;
+    const hint = 'To write it anyway, add allowExpired=true.';
+    throw new HttpProblem(400, 'INVALID_TIMESTAMP', `${problem}. Raise that setting, or omit the timestamp.`, { details: { hint } });
   }
 
   /** @param index position of the record in the request, from 0 @throws HttpProblem */

@@ -1,5 +1,7 @@
 import {
+  createExpiryCheck,
   createWriter,
+  type ExpiryCheck,
   estimateRecordSize,
   isRetriableFailure,
   type KnownTopic,
@@ -84,6 +86,11 @@ export class MessageProducer {
     const newWriter = (topic: KnownTopic, partition: number) =>
       createWriter(cluster, topic, partition, { retryTimeouts, newIdentity: (until) => this.#allocateProducerId(until) });
     this.#writer = new SharedWriter({ clock, leaderMs: retryTimeouts.leaderMs, newWriter });
+  }
+
+  /** The check uses the server's rights, because a writer need not have the right to read the topic's settings. */
+  createExpiryCheck(topic: string): ExpiryCheck {
+    return createExpiryCheck(this.#view.cluster, topic);
   }
 
   /** Writes one message; see {@link write}. */

@@ -209,6 +209,7 @@ export class RecordUpload {
         if (line.trim() !== '') {
           parsedBytes += finishSteps(measureJson(line, {})).parsedBytes;
           const record = parseLine(line, parts);
+          if (record.timestamp !== undefined) yield* encoder.checkTimestamp(record.timestamp);
           writes.add(record.json === undefined ? record : yield* encoder.encode(record, this.#recordCount));
           this.#recordCount++;
         }

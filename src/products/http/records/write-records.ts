@@ -41,6 +41,7 @@ export interface WriteQuery extends EncodingQuery {
   readonly key?: string;
   readonly partition?: number;
   readonly timestamp?: number;
+  readonly allowExpired?: boolean;
   readonly header?: readonly string[];
 }
 
@@ -120,6 +121,7 @@ function* addRecords(text: string, writes: RecordWrites, defaults: RecordDefault
     for (const records of recordJson.parseRecords(text, parts)) {
       for (const parsed of records) {
         const record = defaults === undefined ? parsed : withDefaults(parsed, defaults, parts.key);
+        if (record.timestamp !== undefined) yield* encoder.checkTimestamp(record.timestamp);
         writes.add(record.json === undefined ? record : yield* encoder.encode(record, writes.count));
       }
       yield;
@@ -134,6 +136,7 @@ function* addRecords(text: string, writes: RecordWrites, defaults: RecordDefault
 
 /** Encodes a record whose value is the raw request body. The body and the key are treated as JSON only if the client chooses a schema. */
 function* encodeRawRecord(record: ParsedRecord & { value: Buffer }, encoder: RequestEncoder): Task<ParsedRecord> {
+  yield* encoder.checkTimestamp(record.timestamp);
   if (!encoder.isChosen('value') && !encoder.isChosen('key')) return record;
   yield* encoder.findSchemas();
   const value = encoder.isChosen('value') ? asGivenText(Buffer.from(decodeBody(record.value))) : undefined;
@@ -246,7 +249,7 @@ function rejectForStreams({ headers }: FastifyRequest, query: WriteQuery): void 
     headers['if-match'] !== undefined && 'If-Match',
     headers['idempotency-key'] !== undefined && 'Idempotency-Key',
     ...Object.keys(query)
-      .filter((name) => !(name in encodingParameters))
+      .filter((name) => !(name in encodingParameters) && name !== 'allowExpired')
       .map((name) => `Parameter "${name}"`),
   ].find((name) => name !== false);
   if (unsupported !== undefined)

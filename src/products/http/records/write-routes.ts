@@ -81,6 +81,9 @@ export const writeRecordRoutes: readonly Route[] = [
       header: Type.Optional(
         Type.Array(text('data'), { maxItems: 100, description: 'Header for records without headers, as `name:value`' }),
       ),
+      allowExpired: Type.Optional(
+        Type.Boolean({ description: "Also write records that are older than the topic's `retention.ms`, and so are deleted at once" }),
+      ),
       ...encodingParameters,
     }),
     requests: {

@@ -1,6 +1,9 @@
 import {
+  adviseOnExpired,
   type Cluster,
+  createExpiryCheck,
   ExactCopy,
+  type ExpiryCheck,
   earliestTimestamp,
   findOffsetsOrThrow,
   ifAvailable,
@@ -36,6 +39,8 @@ export interface CopyOptions extends CopiedGroupsOptions {
   readonly follows: boolean;
   /** Whether the target must also keep the records of earlier runs. A copy that is repeated for weeks loses these to retention. */
   readonly isClone?: boolean;
+  /** Whether to copy records that the source keeps, but that the target's retention deletes at once. */
+  readonly allowExpired?: boolean | undefined;
 }
 
 export interface StartedCopy extends CopyOptions {
@@ -45,6 +50,8 @@ export interface StartedCopy extends CopyOptions {
   readonly total: number;
   /** The log end offset of each target partition before this run. */
   readonly targetEnds: readonly bigint[];
+  /** Undefined if the target keeps all records that the source keeps, or if the user allows expired records. */
+  readonly expiryCheck: ExpiryCheck | undefined;
 }
 
 /**
@@ -61,7 +68,16 @@ export async function startCopy(options: CopyOptions): Promise<StartedCopy> {
   const warning = await compareRetention(source, target);
   if (warning !== undefined) options.note(`warning: ${warning}`);
   const total = ranges.reduce((sum, { from, until }) => sum + Number((until ?? from) - from), 0);
-  return { ...options, copy, ranges, total, targetEnds: await offsetsOf(target, latestTimestamp) };
+  const expiryCheck = warning === undefined || options.allowExpired ? undefined : createExpiryCheck(target.cluster, target.topic.name);
+  return { ...options, copy, ranges, total, expiryCheck, targetEnds: await offsetsOf(target, latestTimestamp) };
+}
+
+/** @throws UserError if the target would delete one of these records at once */
+async function refuseExpired({ expiryCheck, target }: StartedCopy, records: readonly LogRecord[]): Promise<void> {
+  for (const { timestamp } of expiryCheck === undefined ? [] : records) {
+    const problem = await expiryCheck!(timestamp);
+    if (problem !== undefined) throw new UserError(`${problem}.`, { help: adviseOnExpired(target.topic.name) });
+  }
 }
 
 async function offsetsOf({ cluster, topic }: Side, timestamp: bigint): Promise<bigint[]> {
@@ -85,7 +101,7 @@ async function checkCopy(started: StartedCopy, counts: ReadonlyMap<number, numbe
       );
     const [count, first] = [BigInt(counts.get(partition) ?? 0), targetEnds[partition]!];
     const isDeleted = isClone ? starts[partition]! > 0n : count > 0n && starts[partition]! > first;
-    if (isDeleted || ends[partition]! - first < count)
+    if ((isDeleted && !started.allowExpired) || ends[partition]! - first < count)
       throw new UserError(
         `The copy is incomplete: ${target.topic.name}-${partition} has lost copied records, for example through its retention. Copy to a new topic that keeps them.`,
       );
@@ -181,6 +197,7 @@ export async function copyRecords(
   const counts = new Map<number, number>();
   let isEnding = false;
   const deliver = async (partition: number, { records, nextOffset, bytes, isTooLarge }: ReadBatch): Promise<void> => {
+    await refuseExpired(started, records);
     while (committing.get() !== undefined) await committing.get();
     if (isEnding) return;
     if (isTooLarge) throw new UserError(`A batch of ${from.name}-${partition} is too large for HTTP. Use the command "topic copy".`);

@@ -23,6 +23,7 @@ export function ImportDialog({ topic, children, onSent, onClose }: ImportDialogP
   const [text, setText] = useState('');
   const [file, setFile] = useState<File>();
   const [keeps, setKeeps] = useState<{ keepsPartition?: boolean; keepsTimestamp: boolean }>({ keepsTimestamp: true });
+  const [allowsExpired, setAllowsExpired] = useState(false);
   const [written, setWritten] = useState(0);
   const input = useMemo(() => file ?? new Blob([text]), [file, text]);
   const { data: found, error, isLoading } = useLoad((signal) => checkImport(input, topic, signal), [input]);
@@ -32,6 +33,7 @@ export function ImportDialog({ topic, children, onSent, onClose }: ImportDialogP
   const closing = useMemo(() => new AbortController(), []);
   useEffect(() => () => closing.abort(), [closing]);
   const submit = async () => {
+    writer.allowsExpired = allowsExpired;
     await writer.run({ signal: closing.signal, onProgress: setWritten });
     notify(`Wrote ${formatCountOf(writer.written, 'record')} to ${topic}.`);
     onSent();
@@ -69,6 +71,13 @@ export function ImportDialog({ topic, children, onSent, onClose }: ImportDialogP
         isChosen={keeps.keepsTimestamp}
         onChange={(keepsTimestamp) => setKeeps({ ...keeps, keepsTimestamp })}
       />
+      {keeps.keepsTimestamp && (
+        <Choice
+          label="Also write records that are so old that retention deletes them at once"
+          isChosen={allowsExpired}
+          onChange={setAllowsExpired}
+        />
+      )}
       {!isEmpty && (
         <p class={error === undefined ? 'notice' : 'notice bad'} role="status">
           {describe()}

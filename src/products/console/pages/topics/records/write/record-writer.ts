@@ -33,6 +33,8 @@ export class RecordWriter {
   #next: NewRecord | undefined;
   #failed: Request | undefined;
   written = 0;
+  /** Whether to write records that the topic's retention deletes at once. */
+  allowsExpired = false;
   last: WrittenRecord | undefined;
 
   constructor(records: AsyncIterable<NewRecord> | Iterable<NewRecord>) {
@@ -76,10 +78,14 @@ export class RecordWriter {
       ...(partition !== undefined && { partition }),
       ...(timestamp !== undefined && { timestamp: isInSeconds(timestamp) ? new Date(timestamp).toISOString() : timestamp }),
     }));
+    const allowExpired = this.allowsExpired;
     try {
       const results = records.some(({ valueSchema }) => valueSchema !== undefined)
-        ? await postRecords(topic, records.map(toJsonWithSchema), { headers: { 'idempotency-key': idempotencyKey } })
-        : await api.writeRecords({ topic, idempotencyKey, records: body }, signal && { signal });
+        ? await postRecords(topic, records.map(toJsonWithSchema), {
+            query: { allowExpired: String(allowExpired) },
+            headers: { 'idempotency-key': idempotencyKey },
+          })
+        : await api.writeRecords({ topic, idempotencyKey, allowExpired, records: body }, signal && { signal });
       this.written += records.length;
       this.last = { topic, ...results.at(-1)! };
     } catch (error) {
