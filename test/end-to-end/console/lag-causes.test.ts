@@ -12,7 +12,7 @@ vi.setConfig({ testTimeout: 180_000, hookTimeout: 120_000 });
 
 /** Each group reads the topic with its own name. */
 const groups = [
-  { cause: 'no-members', title: 'No members', badge: 'No members', evidence: /has not read 9 records/ },
+  { cause: 'no-members', title: 'No members', badge: 'No members', evidence: /has not read 9 offsets/ },
   { cause: 'open-transaction', title: 'Blocked by an open transaction', badge: 'Open transaction', evidence: /"forgotten" has been open/ },
   {
     cause: 'offline-partition',

@@ -336,7 +336,7 @@ function findNoMembers({ type, members, history, waiting, states, factsOf }: Sit
   const unused = !isAtRest || (oldest.lagMs ?? 0) < minUnusedMs ? '' : ' If nobody needs the group any more, delete it.';
   return {
     title: 'No members',
-    evidence: `No consumer is in the group, and it has not read ${count(sumOfLags(waiting), 'record')}.${age}`,
+    evidence: `No consumer is in the group, and it has not read ${count(sumOfLags(waiting), 'offset')}.${age}`,
     nextStep: `${start}${lastJoinMs === undefined ? unused : ` One was in the group within the last ${duration(lastJoinMs)}. If nobody stopped it, look at its log.`}`,
   };
 }
@@ -372,7 +372,7 @@ function describeRestarts({ facts, unread }: PartitionState, partitions: number)
   const where = partitions === 1 ? 'at or after this offset' : 'in any of these partitions';
   return {
     title: 'Restarts at the same offset',
-    evidence: `Consumers have started ${facts.restarts} times at offset ${facts.offset} of ${nameOf(facts)} in ${duration(facts.waitingMs)}, and none has committed a later one. The lag is ${count(unread, 'record')}.`,
+    evidence: `Consumers have started ${facts.restarts} times at offset ${facts.offset} of ${nameOf(facts)} in ${duration(facts.waitingMs)}, and none has committed a later one. The lag is ${count(unread, 'offset')}.`,
     nextStep: `Look at the log of the consumer: a record ${where} makes it fail, a batch takes longer than its timeouts, or it does not commit. To skip a record that fails, stop the consumers, and move the offset past it with "group reset". This also skips the records before it.`,
   };
 }
@@ -388,7 +388,7 @@ function describeFirstWait(state: PartitionState): Finding {
   return {
     level: levelOfWait(facts),
     title: 'Has never committed',
-    evidence: `No commit in the ${duration(facts.ownedMs)} in which ${clientOf(facts)} has had ${nameOf(facts)}, with ${count(unread, 'record')} to read.${describeFetch(facts)} The consumer ${reasons}.${describeShare(state)}`,
+    evidence: `No commit in the ${duration(facts.ownedMs)} in which ${clientOf(facts)} has had ${nameOf(facts)}, with ${count(unread, 'offset')} to read.${describeFetch(facts)} The consumer ${reasons}.${describeShare(state)}`,
     nextStep: 'Look at the log of the consumer. Without a commit, it starts at auto.offset.reset after each restart.',
   };
 }
@@ -479,7 +479,7 @@ function describeUnexplained({ late, state, members, history }: Situation): Find
   if (first === undefined) return undefined;
   const { topic, partition, offset, unread, waitedMs, facts } = first;
   const evidence = [
-    `A record of ${nameOf(first)} has waited for ${duration(waitedMs)}. The group is at offset ${offset}, with a lag of ${count(unread, 'record')}.${alsoIn(late)}`,
+    `A record of ${nameOf(first)} has waited for ${duration(waitedMs)}. The group is at offset ${offset}, with a lag of ${count(unread, 'offset')}.${alsoIn(late)}`,
     ` Its state is ${state}${members === null ? '' : `, with ${pluralize(members, 'member')}`}.`,
     history === undefined ? ' No history of its commits and fetches is available.' : '',
     history?.readsWithoutMembers ? ' A reader that is no member has lately been active.' : '',
@@ -494,13 +494,13 @@ function describeUnsubscribed({ facts, unread }: PartitionState): Finding {
   return {
     level: 'note',
     title: 'Nobody subscribes to a topic any more',
-    evidence: `No member subscribes to ${facts.topic}, but the group still has an offset in ${nameOf(facts)}, with a lag of ${count(unread, 'record')}.`,
+    evidence: `No member subscribes to ${facts.topic}, but the group still has an offset in ${nameOf(facts)}, with a lag of ${count(unread, 'offset')}.`,
     nextStep: `If the group has left ${facts.topic} on purpose, remove its offsets for that topic.`,
   };
 }
 
 function describeWait({ facts, unread }: PartitionState): string {
-  return `No commit for ${duration(facts.ownedMs)}: ${clientOf(facts)} is at offset ${facts.offset} of ${nameOf(facts)}, with a lag of ${count(unread, 'record')}.${describeFetch(facts)}`;
+  return `No commit for ${duration(facts.ownedMs)}: ${clientOf(facts)} is at offset ${facts.offset} of ${nameOf(facts)}, with a lag of ${count(unread, 'offset')}.${describeFetch(facts)}`;
 }
 
 function describeFetch(facts: PartitionFacts): string {

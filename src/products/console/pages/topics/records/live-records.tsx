@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { api, useLoad } from '../../../api.ts';
-import { ErrorNotice } from '../../../components/error-notice.tsx';
 import { Icon } from '../../../components/icon.tsx';
+import { LoadResult } from '../../../components/load-result.tsx';
 import { formatCount, formatCountOf, formatMaxRecords, formatRate } from '../../../format.ts';
 import { LiveTail } from './live-tail.ts';
 import { useDecodedTail } from './previews.ts';
@@ -67,12 +67,12 @@ export function LiveRecords({ topic, query, current, actions, ...table }: ListPr
         )}
         {actions}
       </div>
-      <ErrorNotice error={error} retry={() => tail.start()} />
+      <LoadResult data={records} error={error} what="records" needs="READ on the topic" retry={() => tail.start()} />
       {tail.deleted > 0 && (
         <p class="notice warning">The topic deleted {formatMaxRecords(tail.deleted)} before the page could read them.</p>
       )}
       <RecordTable records={records} current={current} isFollowing={!isPaused} onScroll={follow} {...table} />
-      {buffer.records.length === 0 && <p class="empty">New records appear here as soon as they are written.</p>}
+      {buffer.records.length === 0 && error === undefined && <p class="empty">New records appear here as soon as they are written.</p>}
     </>
   );
 }

@@ -5,7 +5,7 @@ import type { KafkaRecord } from '#http/client/index.ts';
 import { indentJson, isJsonStructure, readableJson } from '#text';
 import { CodeLines } from '../../../../components/code-lines/code-lines.tsx';
 import { diffLines, type Line, linesOf } from '../../../../components/code-lines/diff-lines.ts';
-import { ErrorNotice } from '../../../../components/error-notice.tsx';
+import { LoadResult } from '../../../../components/load-result.tsx';
 import { type Decoder, useDecoder, useResolved } from '../../../../decode/use-decoder.ts';
 import { formatCount, formatCountOf, formatShortCount, formatTime } from '../../../../format.ts';
 import { Link, pathOf, setParameters, useLocation } from '../../../../router.tsx';
@@ -64,7 +64,7 @@ function History({ topic, query }: { topic: string; query: RecordQuery }): JSX.E
       <div class="toolbar">
         <span role="status" aria-live={status === 'searching' ? 'off' : 'polite'}>
           {status === 'searching'
-            ? `Searched ${formatShortCount(source.progress.scanned)} of ${formatShortCount(source.progress.total)} records...`
+            ? `Searched ${formatShortCount(source.progress.scanned)} of ${formatShortCount(source.progress.total)} offsets...`
             : `${formatCountOf(versions.length, 'version')}${status === 'complete' ? '' : ' loaded'}${query.partition === '' ? '' : ` in partition ${query.partition}`}.`}
         </span>
         {query.partition !== '' && (
@@ -73,7 +73,7 @@ function History({ topic, query }: { topic: string; query: RecordQuery }): JSX.E
           </button>
         )}
       </div>
-      <ErrorNotice error={error} retry={() => search.continue()} />
+      <LoadResult data={source} error={error} what="history" needs="READ on the topic" retry={() => search.continue()} />
       <BlockedNotice topic={topic} partition={query.partition} />
       {versions.slice(0, Math.min(count, comparable)).map((record, index) => (
         <Version key={nameOfRecord(record)} record={record} previous={versions[index + 1]} values={values} />
