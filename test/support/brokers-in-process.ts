@@ -1,5 +1,6 @@
 import { Broker, type BucketOptions } from '#broker';
 import { createHttpListener } from '#http';
+import type { ClusterControls } from '#http/cluster-controls.ts';
 import { memoryDisk, nodePlatform } from '#platform';
 import { freePorts } from './ports.ts';
 
@@ -15,8 +16,13 @@ export class BrokersInProcess {
   }
 
   /** Starts all brokers of a cluster, and waits until they are ready. */
-  static async start(count: number, properties: Readonly<Record<string, string>> = {}, bucket?: BucketOptions): Promise<BrokersInProcess> {
-    const cluster = await BrokersInProcess.startFirstBrokers(count, count, properties, bucket);
+  static async start(
+    count: number,
+    properties: Readonly<Record<string, string>> = {},
+    bucket?: BucketOptions,
+    controls?: ClusterControls,
+  ): Promise<BrokersInProcess> {
+    const cluster = await BrokersInProcess.startFirstBrokers(count, count, properties, bucket, controls);
     for (const broker of cluster.brokers) if (!(await broker.whenReady(30_000))) throw new Error(broker.status.readiness().why);
     return cluster;
   }
@@ -27,6 +33,7 @@ export class BrokersInProcess {
     count: number,
     properties: Readonly<Record<string, string>> = {},
     bucket?: BucketOptions,
+    controls?: ClusterControls,
   ): Promise<BrokersInProcess> {
     const ports = await freePorts(count);
     const disks = ports.map(() => memoryDisk());
@@ -38,7 +45,7 @@ export class BrokersInProcess {
           platform,
           bucket,
           config: { nodeId: index + 1, port, peers, directory: '/memory', properties: new Map(Object.entries(properties)) },
-          http: (backend) => createHttpListener({ backend, clock: platform.clock, log: platform.log }),
+          http: (backend) => createHttpListener({ backend, clock: platform.clock, log: platform.log, controls }),
         });
       }),
     );

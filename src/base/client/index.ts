@@ -94,6 +94,7 @@ export { maxSinceFetchMs, metadataTopic, type Quorum, readQuorum } from './reque
 export { createRequestError } from './requests/request-error.ts';
 export {
   alterSettings,
+  ownSourceOf,
   readTopicSettings,
   requestSettings,
   type Setting,

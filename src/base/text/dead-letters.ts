@@ -59,6 +59,13 @@ export function resendGroupOf(topic: string): string {
   return `resend-of-${topic}`;
 }
 
+/** Says what is lost with the offsets of a group, if it is the {@link resendGroupOf} a topic. */
+export function warnOfResendGroup(group: string): string | undefined {
+  const prefix = resendGroupOf('');
+  if (!group.startsWith(prefix)) return undefined;
+  return `These offsets record which dead letters of ${group.slice(prefix.length)} were resent. Without them, the next resend delivers those again`;
+}
+
 /**
  * Finds the origin of a dead letter in its headers. If a record has failed several times, uses the headers of the last failure. Returns
  * undefined if the record is not a dead letter.

@@ -1,8 +1,9 @@
 /** The text formats that the command line, the HTTP API and the console share. This folder also runs in browsers. */
 export { formatBytes, formatRecordBound, listFirst, pluralize } from './amounts.ts';
-export { originOfDeadLetter, resendGroupOf } from './dead-letters.ts';
+export { originOfDeadLetter, resendGroupOf, warnOfResendGroup } from './dead-letters.ts';
 export { decodeExactly, decodeText, InvalidTextError, readByteOrderMark } from './decode-text.ts';
 export { durationExamples, formatDuration, parseDuration } from './duration.ts';
+export { entityTagOf, type Facts, formatFact, offsetsFact } from './entity-tag.ts';
 export { parseHeader, type TextHeader } from './header.ts';
 export { allElements, formatJsonPath, type JsonStep, parseJsonPath } from './json-path.ts';
 export {

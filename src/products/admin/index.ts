@@ -24,6 +24,7 @@ export {
 } from './access/quotas.ts';
 export { findUsers, scramMechanisms, type User } from './access/users.ts';
 export { type BackupStatus, readBackupStatus } from './backup.ts';
+export { addBrokerDefaults } from './broker-defaults.ts';
 export { describeBrokers } from './brokers.ts';
 export { type ClusterStatus, type NodeStatus, type RunningMove, readClusterStatus } from './cluster-status.ts';
 export { createPartitionFinder } from './dead-letters/originals.ts';
@@ -56,6 +57,7 @@ export {
 export { hasReplicaOutsideIsr, readMoves } from './moves.ts';
 export { TopicInUseError } from './restore/reserve-topic.ts';
 export { findUnfinishedRestore, restoreTopic, type TopicRestoreResult } from './restore/restore-topic.ts';
+export { findSettingLosses } from './setting-consequences.ts';
 export { countRecords, readPartitionTotals, sumTotals, type TopicTotals } from './topic-totals.ts';
 export {
   abortHangingTransaction,

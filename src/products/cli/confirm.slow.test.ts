@@ -60,6 +60,12 @@ const plan = 'group reset readers --all-topics --to-current';
 test.each([
   { command: 'topic delete orders', loss: 'topic orders: 2 partitions, up to 3 records', check: 'topic list' },
   { command: 'topic empty orders', loss: 'all records of topic orders: up to 3 records', check: 'topic list' },
+  { command: 'config set topic orders retention.ms=30', loss: 'up to 3 records of topic orders', check: 'config describe topic orders' },
+  {
+    command: 'config set broker default log.retention.ms=30',
+    loss: 'up to 3 records of topic orders',
+    check: 'config describe broker default',
+  },
   { command: 'group delete readers', loss: 'group readers with its committed offsets', check: plan },
   { command: 'group delete-offsets readers --all-topics', loss: 'for 2 partitions of orders', check: plan },
   { command: 'schema delete names', loss: 'version 1 of names', check: 'schema list' },
@@ -92,6 +98,20 @@ test('`topic empty` deletes the records that existed before its confirmation pro
   expect(result).toMatchObject({ code: 0, screen: expect.stringContaining('Deleted up to 1 record of late.') });
 
   expect((await run('consume late -e')).output).toBe('during the question\n');
+});
+
+test.each(['delete', 'empty'])('`topic %s` spares a topic that replaces the shown one during the question', {
+  timeout: 60_000,
+}, async (verb) => {
+  await runWithInput(`produce replaced-${verb}`, 'old\n');
+
+  const result = await answer(`topic ${verb} replaced-${verb}`, 'y\r', async () => {
+    await run(`topic delete replaced-${verb}`);
+    await runWithInput(`produce replaced-${verb}`, 'new\n');
+  });
+
+  expect(result).toMatchObject({ code: 1, screen: expect.stringContaining('was created while this command waited') });
+  expect((await run(`consume replaced-${verb} -e`)).output).toBe('new\n');
 });
 
 test.each([

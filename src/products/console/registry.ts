@@ -1,4 +1,5 @@
 /** Confluent's REST API of the schema registry. The generated client does not have these routes. */
+import type { RequestOptions } from '#http/client/index.ts';
 import { baseUrl } from './connection/base-url.ts';
 import { fetchAsUser } from './login/session.ts';
 import { pathOf } from './router.tsx';
@@ -51,9 +52,9 @@ export function orIfMissing<T, Fallback>(request: Promise<T>, fallback: Fallback
  * Sends a request to the schema registry. A failed read is retried once, because the page may have switched to another broker.
  * @param signal given only for reads
  */
-async function send<T>(method: string, path: string, { body, signal }: { body?: unknown; signal?: AbortSignal } = {}): Promise<T> {
-  const content = body !== undefined && { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
-  const request = () => fetchAsUser(baseUrl + path, { method, signal: signal ?? null, ...content });
+async function send<T>(method: string, path: string, { body, signal, headers }: RequestOptions & { body?: unknown }): Promise<T> {
+  const content = body !== undefined && { body: JSON.stringify(body), headers: { ...headers, 'content-type': 'application/json' } };
+  const request = () => fetchAsUser(baseUrl + path, { method, signal: signal ?? null, headers: { ...headers }, ...content });
   const response = await (signal === undefined ? request() : request().catch(request));
   if (response.ok) return (await response.json()) as T;
   const { message = `${response.url} returned status ${response.status}.` } = await response.json().catch(() => ({}));
@@ -94,13 +95,18 @@ export const registry = {
     send<{ is_compatible: boolean; messages?: string[] }>('POST', `/compatibility${versionsPath(subject)}?verbose=true`, { body, signal }),
   lookUp: (subject: string, body: SchemaContent, signal: AbortSignal) =>
     orIfMissing(send<VersionName>('POST', pathOf('subjects', subject), { body, signal }), undefined),
-  register: (subject: string, body: SchemaContent) => send<{ id: number; version?: number }>('POST', versionsPath(subject), { body }),
+  register: (subject: string, body: SchemaContent, options: RequestOptions) =>
+    send<{ id: number; version?: number }>('POST', versionsPath(subject), { body, ...options }),
   /**
    * Deletes a version of a subject.
    * @param version the version to delete; undefined to delete all versions
    */
-  delete: (subject: string, version: number | undefined, permanent: boolean) =>
-    send('DELETE', `${version === undefined ? pathOf('subjects', subject) : `${versionsPath(subject)}/${version}`}?permanent=${permanent}`),
+  delete: (subject: string, version: number | undefined, permanent: boolean, options: RequestOptions) =>
+    send(
+      'DELETE',
+      `${version === undefined ? pathOf('subjects', subject) : `${versionsPath(subject)}/${version}`}?permanent=${permanent}`,
+      options,
+    ),
   /** Undefined if the subject has no level of its own, unless `defaultToGlobal` is true. */
   getLevel: async (subject: string | undefined, defaultToGlobal: boolean, signal: AbortSignal) =>
     (
@@ -109,9 +115,10 @@ export const registry = {
         undefined,
       )
     )?.compatibilityLevel,
-  setLevel: (subject: string | undefined, compatibility: string) => send('PUT', configPath(subject), { body: { compatibility } }),
+  setLevel: (subject: string | undefined, compatibility: string, options: RequestOptions) =>
+    send('PUT', configPath(subject), { body: { compatibility }, ...options }),
   getConfig: (subject: string, signal: AbortSignal) => orIfMissing(get<Record<string, unknown>>(configPath(subject), signal), {}),
-  deleteConfig: (subject: string) => send('DELETE', configPath(subject)),
+  deleteConfig: (subject: string, options: RequestOptions) => send('DELETE', configPath(subject), options),
   /** Gets the mode of a subject or of the registry. Some registries do not support modes. */
   getMode: async (subject: string | undefined, signal: AbortSignal) =>
     (

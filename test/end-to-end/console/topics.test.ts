@@ -127,7 +127,7 @@ describe.skipIf(!hasChromium)('topics in the web console', { timeout: 120_000 },
     await value.fill('soon');
     await page.getByText('must be a whole number of milliseconds').waitFor();
     await value.fill('1 ms');
-    await page.getByText('11 of 11 records are older than 1 ms').waitFor();
+    await page.getByText('up to 11 records of topic').waitFor();
     await expectNoProblems(page);
     await value.fill('3 days');
     await page.getByRole('button', { name: 'Save' }).click();

@@ -56,14 +56,16 @@ export async function createTopic(
 
 /**
  * Deletes a topic with all its records.
+ * @param id deletes only the topic with this id, and not a newer one with the same name
  * @throws KafkaError UNKNOWN_TOPIC_OR_PARTITION; UnknownOutcomeError; NetworkError
  */
-export async function deleteTopic(cluster: Cluster, name: string): Promise<void> {
-  const request = { topics: [{ name, topicId: zeroUuid }], timeoutMs: changeTimeoutMs };
+export async function deleteTopic(cluster: Cluster, name: string, id = zeroUuid): Promise<void> {
+  const request = { topics: [{ name: id === zeroUuid ? name : null, topicId: id }], timeoutMs: changeTimeoutMs };
   const result = await sendToController(cluster, deleteTopics, request, ({ responses }) => responses[0], { timeoutMs: responseTimeoutMs });
   const { errorCode, errorMessage } = result.response.responses[0]!;
-  if (errorCode === 'NONE' || (errorCode === 'UNKNOWN_TOPIC_OR_PARTITION' && result.mayHaveTakenEffect)) return;
-  if (errorCode === 'UNKNOWN_TOPIC_OR_PARTITION') throw new KafkaError(errorCode, `topic ${JSON.stringify(name)} does not exist`);
+  const isMissing = errorCode === 'UNKNOWN_TOPIC_OR_PARTITION' || errorCode === 'UNKNOWN_TOPIC_ID';
+  if (errorCode === 'NONE' || (isMissing && result.mayHaveTakenEffect)) return;
+  if (isMissing) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${JSON.stringify(name)} does not exist`);
   throw errorOfRetriedRequest(createRequestError(`topic ${name}`, errorCode, errorMessage), result);
 }
 

@@ -34,8 +34,6 @@ const sourceNames: Readonly<Record<number, string>> = {
   7: 'client metrics',
   8: 'group',
 };
-/** The source name of a value that was set directly on a topic, broker or group, by kind of resource. */
-const ownSources = { topic: 'topic', broker: 'broker', group: 'group' } as const;
 
 export interface Setting {
   readonly name: string;
@@ -45,6 +43,8 @@ export interface Setting {
   readonly defaultValue: string | null;
   /** Where the value was set, or `default`. Null if the broker reports a source that this client does not know. */
   readonly source: string | null;
+  /** The values under this name in each source, also those that another source overrides. */
+  readonly valuesBySource?: Readonly<Record<string, string | null>>;
   readonly isReadOnly: boolean;
   readonly isSensitive: boolean;
   readonly documentation: string | null;
@@ -66,31 +66,45 @@ export async function requestSettings(cluster: Cluster, owner: SettingsOwner): P
   return configs.map((config) => toSetting(config, owner));
 }
 
-/** Requests a few settings of many topics. Omits the topics whose settings the client may not read. @throws KafkaError, NetworkError */
+/**
+ * Requests a few settings of many topics. Omits the topics whose settings the client may not read.
+ * @param source returns only the values from this source, such as `topic`
+ * @throws KafkaError, NetworkError
+ */
 export async function readTopicSettings(
   cluster: Cluster,
   topics: readonly string[],
   configurationKeys: readonly string[],
+  source?: string,
 ): Promise<Map<string, ReadonlyMap<string, string | null>>> {
   const settings = new Map<string, ReadonlyMap<string, string | null>>();
+  const isWanted = ({ configSource }: { configSource: number }) => source === undefined || sourceNames[configSource] === source;
   for (const names of chunksOf(topics, topicsPerRequest)) {
     const resources = names.map((resourceName) => ({ resourceType: settingsOwnerCodes.topic, resourceName, configurationKeys }));
     for (const { errorCode, resourceName, configs } of (await cluster.send('anyone', describeConfigs, { resources })).results)
-      if (errorCode === 'NONE') settings.set(resourceName, new Map(configs.map(({ name, value }) => [name, value])));
+      if (errorCode === 'NONE') settings.set(resourceName, new Map(configs.filter(isWanted).map(({ name, value }) => [name, value])));
   }
   return settings;
 }
 
-function toSetting(config: DescribeConfigsResponse['results'][number]['configs'][number], { kind, name }: SettingsOwner): Setting {
+/** The source name of the values that are set directly on this topic, broker or group. */
+export function ownSourceOf({ kind, name }: SettingsOwner): string {
+  return kind === 'broker' && name === '' ? 'all brokers' : kind;
+}
+
+function toSetting(config: DescribeConfigsResponse['results'][number]['configs'][number], owner: SettingsOwner): Setting {
   const { isSensitive, synonyms } = config;
   const source = sourceNames[config.configSource] ?? null;
-  const ownSource = kind === 'broker' && name === '' ? 'all brokers' : ownSources[kind];
+  const ownSource = ownSourceOf(owner);
   const inherited = source === ownSource ? synonyms.find((synonym) => sourceNames[synonym.source] !== ownSource) : config;
   return {
     name: config.name,
     value: isSensitive ? null : config.value,
     defaultValue: isSensitive ? null : (inherited?.value ?? null),
     source,
+    valuesBySource: Object.fromEntries(
+      synonyms.filter((each) => each.name === config.name).map((each) => [sourceNames[each.source], each.value]),
+    ),
     isReadOnly: config.readOnly,
     isSensitive,
     documentation: config.documentation || null,

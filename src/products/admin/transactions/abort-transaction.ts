@@ -30,12 +30,19 @@ const abortStates: readonly string[] = ['PrepareEpochFence', 'PrepareAbort', 'Co
 /** Errors of WriteTxnMarkers after which the marker may still have been written. */
 const errorsAfterPossibleAppend: readonly ErrorName[] = ['REQUEST_TIMED_OUT', 'NOT_LEADER_OR_FOLLOWER', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND'];
 
+/** Tells a transaction from the earlier and later ones of its transactional id. */
+const identity = ['producerId', 'producerEpoch', 'startedAt'] as const;
+type TransactionIdentity = Partial<Record<(typeof identity)[number], unknown>>;
+
 /**
  * Returns the transaction that {@link abortTransaction} would abort, and changes nothing.
+ * @param shown the transaction that the user has seen. Any other one is refused
  * @throws KafkaError TRANSACTIONAL_ID_NOT_FOUND; INVALID_TXN_STATE unless the transaction is ongoing
  */
-export async function planAbort(cluster: Cluster, transactionalId: string): Promise<DescribedTransaction> {
+export async function planAbort(cluster: Cluster, transactionalId: string, shown?: TransactionIdentity): Promise<DescribedTransaction> {
   const described = await describeTransaction(cluster, transactionalId);
+  if (shown !== undefined && identity.some((fact) => shown[fact] !== described[fact]))
+    throw refusal(`the transaction of ${JSON.stringify(transactionalId)} has ended in the meantime`);
   if (described.state === 'Ongoing') return described;
   throw refusal(`transactional id ${JSON.stringify(transactionalId)} has no transaction to abort: its state is ${described.state}`);
 }
@@ -45,10 +52,14 @@ export async function planAbort(cluster: Cluster, transactionalId: string): Prom
  * @returns the transaction before the abort
  * @throws KafkaError as {@link planAbort} does; INVALID_TXN_STATE if the transaction has ended by itself in the meantime
  */
-export async function abortTransaction(cluster: Cluster, transactionalId: string): Promise<DescribedTransaction> {
+export async function abortTransaction(
+  cluster: Cluster,
+  transactionalId: string,
+  shown?: TransactionIdentity,
+): Promise<DescribedTransaction> {
   // Check that a transaction is open before sending InitProducerId. Otherwise, that request could create a new transactional id, or fence a
   // producer needlessly.
-  const described = await planAbort(cluster, transactionalId);
+  const described = await planAbort(cluster, transactionalId, shown);
   const name = JSON.stringify(transactionalId);
   const errorCode = await withRetry(cluster, 'write', async () => {
     const coordinator = await coordinatorOf(cluster, transactionalId, 'transactional id');

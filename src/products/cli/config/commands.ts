@@ -1,4 +1,4 @@
-import { addClusterOptions, examplesHelp } from '../common/command-help.ts';
+import { addClusterOptions, examplesHelp, yesOption } from '../common/command-help.ts';
 import type { Command } from '../parser.ts';
 
 /** Adds the `config` commands. */
@@ -14,10 +14,12 @@ export function addConfigCommands(program: Command): void {
     .runs(async () => (await import('./config.ts')).configDescribe);
   addClusterOptions(config.command('set <kind> <name> <setting=value...>').description('change settings atomically'))
     .option('--dry-run', 'validate only, change nothing')
+    .option(...yesOption)
     .addHelpText('after', examplesHelp('config set topic orders retention.ms=7d retention.bytes=1GiB'))
     .runs(async () => (await import('./config.ts')).configSet);
   addClusterOptions(config.command('unset <kind> <name> <setting...>').description('remove settings, so that the defaults apply again'))
     .option('--dry-run', 'validate only, change nothing')
+    .option(...yesOption)
     .addHelpText('after', examplesHelp('config unset topic orders retention.ms'))
     .runs(async () => (await import('./config.ts')).configUnset);
 }

@@ -1,4 +1,4 @@
-import { describeSettings } from '#admin';
+import { describeSettings, findSettingLosses } from '#admin';
 import { alterSettings, type Cluster, type Setting, type SettingsOwner, settingsOwnerCodes } from '#client';
 import { KafkaError } from '#protocol';
 import { describeConfigs } from '#protocol/apis/describe-configs.ts';
@@ -8,12 +8,13 @@ import type { AdminFlags } from '../common/admin-flags.ts';
 import { requireTopic } from '../common/require-topic.ts';
 import { formatTable } from '../common/table.ts';
 import { withCluster } from '../common/with-cluster.ts';
+import { type ConfirmFlags, confirmLoss } from '../confirm.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { parseInteger } from '../integer-flag.ts';
 import { print } from '../print.ts';
 import { parseSettingArgument } from '../setting-argument.ts';
 
-export interface ConfigFlags extends AdminFlags {
+export interface ConfigFlags extends AdminFlags, ConfirmFlags {
   all?: boolean;
   dryRun?: boolean;
 }
@@ -68,6 +69,11 @@ async function changeSettings(
   const name = owner.name === '' ? allBrokersName : owner.name;
   await withCluster(flags, async (cluster) => {
     checkSettingNames(Object.keys(changes), await describeExisting(cluster, owner));
+    if (!flags.dryRun)
+      await confirmLoss(flags, 'Change the settings?', async () => {
+        await alterSettings(cluster, owner, changes, { isDryRun: true });
+        return findSettingLosses(cluster, owner, changes);
+      });
     await alterSettings(cluster, owner, changes, { isDryRun: flags.dryRun });
     const changed = Object.entries(changes).map(([setting, value]) =>
       value === null ? `${setting} unset` : `${setting}=${formatSetting(setting, value)}`,

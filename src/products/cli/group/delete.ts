@@ -1,6 +1,7 @@
 import { deleteGroup } from '#admin';
 import { type Cluster, describeGroup, exactJson } from '#client';
 import { KafkaError } from '#protocol';
+import { warnOfResendGroup } from '#text';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { forEachGroup, withCluster } from '../common/with-cluster.ts';
 import { type ConfirmFlags, confirmLoss } from '../confirm.ts';
@@ -35,7 +36,10 @@ async function describeLosses(cluster: Cluster, names: readonly string[]): Promi
       () => true,
       (error: unknown) => !(error instanceof KafkaError && error.errorName === 'GROUP_ID_NOT_FOUND'),
     );
-    if (exists) losses.push(`group ${name} with its committed offsets. Its consumers will read records again, or skip some`);
+    if (exists)
+      losses.push(
+        `group ${name} with its committed offsets. ${warnOfResendGroup(name) ?? 'Its consumers will read records again, or skip some'}`,
+      );
   }
   return losses;
 }

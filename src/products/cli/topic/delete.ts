@@ -1,4 +1,4 @@
-import { findTopics, listTopicNames, readPartitionTotals, sumTotals } from '#admin';
+import { type ListedTopic, listTopicNames, readPartitionTotals, sumTotals } from '#admin';
 import type { Cluster } from '#client';
 import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { pluralize } from '#text';
@@ -7,9 +7,10 @@ import type { AdminFlags } from '../common/admin-flags.ts';
 import { topicNotFoundMessage } from '../common/did-you-mean.ts';
 import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
 import { withCluster } from '../common/with-cluster.ts';
-import { type ConfirmFlags, confirmLoss } from '../confirm.ts';
+import type { ConfirmFlags } from '../confirm.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
+import { confirmTopicLoss } from './confirm-topics.ts';
 import { formatTotals } from './format.ts';
 
 const deleteTimeoutMs = 25_000;
@@ -22,7 +23,7 @@ const lastVersionWithNames = 5;
  */
 export async function topicDelete(names: readonly string[], flags: AdminFlags & ConfirmFlags): Promise<ExitCode> {
   await withCluster(flags, async (cluster) => {
-    await confirmLoss(flags, 'Delete?', () => describeLosses(cluster, [...new Set(names)]));
+    await confirmTopicLoss(cluster, [...new Set(names)], { ...flags, question: 'Delete?' }, (topics) => describeLosses(cluster, topics));
     const request = { topics: [], topicNames: [...new Set(names)], timeoutMs: deleteTimeoutMs };
     const { responses } = await cluster.send('controller', deleteTopics, request, { maxVersion: lastVersionWithNames });
     const deleted = responses.filter(({ errorCode }) => errorCode === 'NONE').map(({ name }) => name ?? '');
@@ -38,8 +39,7 @@ export async function topicDelete(names: readonly string[], flags: AdminFlags & 
   return exitCodes.ok;
 }
 
-async function describeLosses(cluster: Cluster, names: readonly string[]): Promise<string[]> {
-  const topics = await findTopics(cluster, names);
+async function describeLosses(cluster: Cluster, topics: readonly ListedTopic[]): Promise<string[]> {
   const totals = await readPartitionTotals(cluster, topics);
   return topics.map(({ name, isInternal, partitions }) => {
     const facts = [pluralize(partitions, 'partition'), ...formatTotals(sumTotals(totals.get(name)!))];

@@ -7,9 +7,10 @@ import type { AdminFlags } from '../common/admin-flags.ts';
 import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
 import { requireTopic } from '../common/require-topic.ts';
 import { withCluster } from '../common/with-cluster.ts';
-import { type ConfirmFlags, confirmLoss } from '../confirm.ts';
+import type { ConfirmFlags } from '../confirm.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
+import { confirmTopicLoss } from './confirm-topics.ts';
 import { formatTotals } from './format.ts';
 
 /** `topic empty`: deletes the records that exist when the command starts. The topic, its settings and its offsets remain. */
@@ -25,7 +26,9 @@ export async function topicEmpty(name: string, flags: AdminFlags & ConfirmFlags)
       throw new CliError(`Partition ${name}-${offline} has no leader that responds. Nothing changed.`, exitCodes.notReady);
     }
     if (records > 0n) {
-      await confirmLoss(flags, `Empty ${name}?`, () => [`all records of topic ${name}: ${formatTotals(totals).join(', ')}`]);
+      await confirmTopicLoss(cluster, [name], { ...flags, question: `Empty ${name}?` }, () => [
+        `all records of topic ${name}: ${formatTotals(totals).join(', ')}`,
+      ]);
       // Keep records that arrive during the confirmation prompt, because the user has not agreed to delete them.
       const ends = partitions.map(({ latest }, partition) => ({ topic: name, partition, offset: latest! }));
       const failures = (await deleteRecordsBefore(cluster, ends)).flatMap((result) => ('error' in result ? [result.error] : []));

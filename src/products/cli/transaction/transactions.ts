@@ -139,13 +139,14 @@ export async function transactionAbort(id: string | undefined, flags: AbortFlags
 
 async function abortById(id: string, flags: AbortFlags): Promise<void> {
   const aborted = await withTransactionalId(id, flags, async (cluster) => {
-    if (!flags.yes) {
-      const { partitions } = await planAbort(cluster, id);
+    const shown = flags.yes ? undefined : await planAbort(cluster, id);
+    if (shown !== undefined) {
+      const { partitions } = shown;
       await ask(
         `This discards the records of transaction ${quote(id)} in ${pluralize(partitions.length, 'partition')}, and fences its producer.`,
       );
     }
-    return transactionAsJson(await abortTransaction(cluster, id), cluster.clock.now());
+    return transactionAsJson(await abortTransaction(cluster, id, shown), cluster.clock.now());
   });
   print(flags.json ? `${exactJson(aborted)}\n` : `Aborted the transaction of ${quote(id)}. ${fencedAdvice}\n`);
 }

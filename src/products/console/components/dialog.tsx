@@ -1,7 +1,15 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useContext, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { type Attempt, Attempts } from './attempts.ts';
 import { ErrorNotice } from './error-notice.tsx';
 import { CloseDialog } from './open-dialog.tsx';
+
+/**
+ * Applies the change of a dialog.
+ * @param signal aborted when the dialog closes, for example with Cancel
+ * @param attempt wraps a request that the broker would refuse the second time
+ */
+export type Submit = (signal: AbortSignal, attempt: Attempt) => Promise<unknown>;
 
 export interface DialogProps {
   readonly title: string;
@@ -11,31 +19,25 @@ export interface DialogProps {
   readonly isWide?: boolean;
   /** False while the form is incomplete. */
   readonly isComplete?: boolean;
-  /**
-   * Applies the change. The dialog stays open and shows the error if the promise rejects. Otherwise, it closes.
-   * @param signal aborted when the dialog closes, for example with Cancel
-   */
-  submit(signal: AbortSignal): Promise<unknown>;
-  /**
-   * Called when the dialog closes. If this callback is missing, the user cannot close the dialog, and it stays open until `submit`
-   * succeeds.
-   */
-  onClose?(): void;
+  /** The dialog stays open and shows the error if the promise rejects. Otherwise, it closes. */
+  readonly submit: Submit;
   /** The form fields. For a change that cannot be undone, first say what will happen. */
   readonly children: ComponentChildren;
 }
 
-/** A dialog with a form that changes something. Escape closes it, after a question if that would discard input. */
+/**
+ * A dialog with a form that changes something. Open it with `openDialog`; otherwise the user cannot close it, and it stays until `submit`
+ * succeeds. Escape closes it, after a question if that would discard input.
+ */
 export function Dialog(props: DialogProps): JSX.Element {
   const { title, action, isDangerous = false, isWide = false, isComplete = true, submit, children } = props;
-  const closeOpened = useContext(CloseDialog);
-  const onClose = props.onClose ?? closeOpened;
+  const onClose = useContext(CloseDialog);
   const element = useRef<HTMLDialogElement>(null);
   const id = useId();
   const [error, setError] = useState<Error>();
   const [isBusy, setBusy] = useState(false);
   // Keep these flags outside the state, because a second event can arrive before the next render.
-  const [form] = useState(() => ({ closing: new AbortController(), isRunning: false, isEdited: false }));
+  const [form] = useState(() => ({ closing: new AbortController(), isRunning: false, isEdited: false, attempts: new Attempts() }));
   useLayoutEffect(() => {
     const dialog = element.current!;
     dialog.showModal();
@@ -53,7 +55,7 @@ export function Dialog(props: DialogProps): JSX.Element {
     setBusy(true);
     setError(undefined);
     try {
-      await submit(signal);
+      await submit(signal, form.attempts.attempt);
       if (!signal.aborted) onClose?.();
     } catch (thrown) {
       // Do not show an AbortError. It means that the user has closed a browser dialog, such as the dialog for saving a file.
@@ -78,10 +80,13 @@ export function Dialog(props: DialogProps): JSX.Element {
       onKeyDown={keepOpen}
       onCancel={(event) => onClose === undefined && event.preventDefault()}
     >
-      <form onSubmit={run} onInput={() => (form.isEdited = true)}>
+      <form onSubmit={run} onInput={() => Object.assign(form, { isEdited: true, attempts: new Attempts() })}>
         <h2 id={id}>{title}</h2>
         {children}
         <ErrorNotice error={error} />
+        {error !== undefined && form.attempts.isUncertain && (
+          <p class="muted">A response was lost, so the change may have been made. A retry does not make it twice.</p>
+        )}
         <div class="buttons">
           {onClose !== undefined && (
             <button type="button" onClick={onClose}>
@@ -101,17 +106,4 @@ export function Dialog(props: DialogProps): JSX.Element {
       </form>
     </dialog>
   );
-}
-
-/**
- * Holds the state of a dialog that can change the page's data. The state is undefined while the dialog is closed.
- * @param reload called when the dialog closes
- */
-export function useDialog<State>(reload: () => void): [state: State | undefined, open: (state: State) => void, close: () => void] {
-  const [state, setState] = useState<State>();
-  const close = () => {
-    setState(undefined);
-    reload();
-  };
-  return [state, setState, close];
 }

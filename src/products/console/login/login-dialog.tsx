@@ -12,8 +12,8 @@ export function LoginDialog(): JSX.Element | null {
   return useLoginRequest() ? <LoginForm /> : null;
 }
 
-/** @param onClose lets the user cancel, if the server also works without a login */
-export function LoginForm({ onClose }: { onClose?: () => void }): JSX.Element {
+/** The user can cancel it only if `openDialog` has opened it. */
+export function LoginForm(): JSX.Element {
   const server = useServer();
   const [user, setUser] = useState(server?.user ?? '');
   /** After a session has expired, the user name is still known, so only the password is needed. */
@@ -27,7 +27,7 @@ export function LoginForm({ onClose }: { onClose?: () => void }): JSX.Element {
   };
   const isComplete = token === undefined ? user !== '' && password !== '' : token.trim() !== '';
   return (
-    <Dialog title="Log in" action="Log in" isComplete={isComplete} submit={submit} {...(onClose && { onClose })}>
+    <Dialog title="Log in" action="Log in" isComplete={isComplete} submit={submit}>
       <EncryptionWarning />
       {token === undefined ? (
         <>

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { Icon } from '../components/icon.tsx';
+import { openDialog } from '../components/open-dialog.tsx';
 import { useFeature, useServer } from '../server.ts';
 import { LoginForm } from './login-dialog.tsx';
 import { hasLoggedIn, logOut } from './session.ts';
@@ -10,7 +10,6 @@ import './user-menu.css';
 export function UserMenu(): JSX.Element | null {
   const server = useServer();
   const acceptsLogins = useFeature('login');
-  const [isAsking, setAsking] = useState(false);
   if (server === undefined) return null;
   const { user, readOnly } = server;
   return (
@@ -32,12 +31,11 @@ export function UserMenu(): JSX.Element | null {
         </button>
       )}
       {user === null && acceptsLogins && (
-        <button type="button" onClick={() => setAsking(true)}>
+        <button type="button" onClick={() => openDialog(<LoginForm />)}>
           <Icon name="login" />
           Log in
         </button>
       )}
-      {isAsking && <LoginForm onClose={() => setAsking(false)} />}
     </>
   );
 }

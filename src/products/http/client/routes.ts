@@ -826,6 +826,10 @@ export interface RouteMethods {
     broker: number;
     /** Return the plan, but change nothing */
     dryRun?: boolean;
+    /** Facts about the plan that must still hold: `fewerReplicas`, as in `orders:2,payments:2` */
+    ifMatch?: string;
+    /** `*` if the plan must not exist */
+    ifNoneMatch?: string;
     /** Bytes per second that each broker may copy until all goals are reached, at least 1,024. Default: `replica.move.throttled.rate` */
     throttledRate?: number;
     /** Lower replication factors if too few brokers stay. Without it, such a request fails with 409 `FEWER_REPLICAS` */
@@ -840,6 +844,10 @@ export interface RouteMethods {
     broker: number;
     /** Return the plan, but change nothing */
     dryRun?: boolean;
+    /** Facts about the goal that must still hold: only `*`, for a goal that is unfinished */
+    ifMatch?: string;
+    /** `*` if the goal must not exist */
+    ifNoneMatch?: string;
   }, options?: RequestOptions): Promise<Plan>;
   /**
    * Spread replicas, leaders and bytes evenly over the brokers.
@@ -860,6 +868,10 @@ export interface RouteMethods {
   cancelBalance(input?: {
     /** Return the plan, but change nothing */
     dryRun?: boolean;
+    /** Facts about the goal that must still hold: only `*`, for a goal that is unfinished */
+    ifMatch?: string;
+    /** `*` if the goal must not exist */
+    ifNoneMatch?: string;
   }, options?: RequestOptions): Promise<Plan>;
   /**
    * Change the replication factor of a topic.
@@ -870,6 +882,10 @@ export interface RouteMethods {
     topic: string;
     /** Return the plan, but change nothing */
     dryRun?: boolean;
+    /** Facts about the topic that must still hold: `id`, `partitions`, `replicationFactor` and `empty` */
+    ifMatch?: string;
+    /** `*` if the topic must not exist */
+    ifNoneMatch?: string;
     /** New replication factor */
     replicationFactor: number;
     /** Bytes per second that each broker may copy until all goals are reached, at least 1,024. Default: `replica.move.throttled.rate` */
@@ -884,6 +900,10 @@ export interface RouteMethods {
     topic: string;
     /** Return the plan, but change nothing */
     dryRun?: boolean;
+    /** Facts about the goal that must still hold: only `*`, for a goal that is unfinished */
+    ifMatch?: string;
+    /** `*` if the goal must not exist */
+    ifNoneMatch?: string;
   }, options?: RequestOptions): Promise<Plan>;
   /**
    * Show the restore points and the problems of the backup.
@@ -1073,6 +1093,10 @@ export interface RouteMethods {
     topic: string;
     /** Check the request, but change nothing */
     dryRun?: boolean;
+    /** Facts about the topic that must still hold: `id`, `partitions`, `replicationFactor` and `empty` */
+    ifMatch?: string;
+    /** `*` if the topic must not exist */
+    ifNoneMatch?: string;
     partitions?: number;
     /** New values by name, such as `{"retention.ms":"3600000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
     config?: Record<string, string | number | boolean | null>;
@@ -1080,6 +1104,10 @@ export interface RouteMethods {
   /** Delete a topic with all its records. */
   deleteTopic(input: {
     topic: string;
+    /** Facts about the topic that must still hold: `id`, `partitions`, `replicationFactor` and `empty` */
+    ifMatch?: string;
+    /** `*` if the topic must not exist */
+    ifNoneMatch?: string;
   }, options?: RequestOptions): Promise<void>;
   /** List the partitions of a topic with their leaders, replicas, offsets and sizes. */
   listPartitions(input: {
@@ -1098,6 +1126,12 @@ export interface RouteMethods {
     partition?: number;
     /** Keep records from this offset on. Needs `partition` */
     before?: number;
+    /** Delete only records of these partitions, up to these offsets, as in `0:17,2:4` */
+    ends?: string;
+    /** Facts about the topic that must still hold: `id`, `partitions`, `replicationFactor` and `empty` */
+    ifMatch?: string;
+    /** `*` if the topic must not exist */
+    ifNoneMatch?: string;
   }, options?: RequestOptions): Promise<{
     partitions: {
       partition: number;
@@ -1141,9 +1175,22 @@ export interface RouteMethods {
     topic: string;
     /** Check the request, but change nothing */
     dryRun?: boolean;
+    /** Facts about the setting that must still hold: the own value of each setting by its name (empty if it is inherited), `deletesRecords`, and for a topic `topicId` */
+    ifMatch?: string;
+    /** `*` if the setting must not exist */
+    ifNoneMatch?: string;
     /** New values by name, such as `{"retention.ms":"3600000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
     config: Record<string, string | number | boolean | null>;
   }, options?: RequestOptions): Promise<void>;
+  /** Check new settings of a topic, and list the records that they would delete. */
+  checkTopicConfig(input: {
+    topic: string;
+    /** New values by name, such as `{"retention.ms":"3600000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
+    config: Record<string, string | number | boolean | null>;
+  }, options?: RequestOptions): Promise<{
+    /** What the brokers would delete, as text for people */
+    losses: string[];
+  }>;
   /** List the settings of a group. */
   getGroupConfig(input: {
     group: string;
@@ -1161,9 +1208,22 @@ export interface RouteMethods {
     group: string;
     /** Check the request, but change nothing */
     dryRun?: boolean;
+    /** Facts about the setting that must still hold: the own value of each setting by its name (empty if it is inherited), `deletesRecords`, and for a topic `topicId` */
+    ifMatch?: string;
+    /** `*` if the setting must not exist */
+    ifNoneMatch?: string;
     /** New values by name, such as `{"consumer.session.timeout.ms":"50000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
     config: Record<string, string | number | boolean | null>;
   }, options?: RequestOptions): Promise<void>;
+  /** Check new settings of a group, and list the records that they would delete. */
+  checkGroupConfig(input: {
+    group: string;
+    /** New values by name, such as `{"consumer.session.timeout.ms":"50000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
+    config: Record<string, string | number | boolean | null>;
+  }, options?: RequestOptions): Promise<{
+    /** What the brokers would delete, as text for people */
+    losses: string[];
+  }>;
   /** List the settings of a broker. */
   getBrokerConfig(input: {
     broker: string;
@@ -1181,9 +1241,22 @@ export interface RouteMethods {
     broker: string;
     /** Check the request, but change nothing */
     dryRun?: boolean;
+    /** Facts about the setting that must still hold: the own value of each setting by its name (empty if it is inherited), `deletesRecords`, and for a topic `topicId` */
+    ifMatch?: string;
+    /** `*` if the setting must not exist */
+    ifNoneMatch?: string;
     /** New values by name, such as `{"log.retention.ms":"3600000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
     config: Record<string, string | number | boolean | null>;
   }, options?: RequestOptions): Promise<void>;
+  /** Check new settings of a broker, and list the records that they would delete. */
+  checkBrokerConfig(input: {
+    broker: string;
+    /** New values by name, such as `{"log.retention.ms":"3600000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
+    config: Record<string, string | number | boolean | null>;
+  }, options?: RequestOptions): Promise<{
+    /** What the brokers would delete, as text for people */
+    losses: string[];
+  }>;
   /** List the settings of all brokers. */
   getClusterConfig(input?: {
     /** Omit settings that have their default value */
@@ -1199,9 +1272,21 @@ export interface RouteMethods {
   updateClusterConfig(input: {
     /** Check the request, but change nothing */
     dryRun?: boolean;
+    /** Facts about the setting that must still hold: the own value of each setting by its name (empty if it is inherited), `deletesRecords`, and for a topic `topicId` */
+    ifMatch?: string;
+    /** `*` if the setting must not exist */
+    ifNoneMatch?: string;
     /** New values by name, such as `{"log.retention.ms":"3600000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
     config: Record<string, string | number | boolean | null>;
   }, options?: RequestOptions): Promise<void>;
+  /** Check new settings of all brokers, and list the records that they would delete. */
+  checkClusterConfig(input: {
+    /** New values by name, such as `{"log.retention.ms":"3600000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
+    config: Record<string, string | number | boolean | null>;
+  }, options?: RequestOptions): Promise<{
+    /** What the brokers would delete, as text for people */
+    losses: string[];
+  }>;
   /**
    * Write records to a topic.
    *
@@ -1607,6 +1692,10 @@ export interface RouteMethods {
    */
   deleteGroup(input: {
     group: string;
+    /** Facts about the group that must still hold: `offsets`, the committed offsets that the request affects, sorted as text, as in `orders-0:17,orders-1:4` */
+    ifMatch?: string;
+    /** `*` if the group must not exist */
+    ifNoneMatch?: string;
   }, options?: RequestOptions): Promise<void>;
   /** List the committed offsets of a group. */
   getGroupOffsets(input: {
@@ -1637,6 +1726,10 @@ export interface RouteMethods {
     group: string;
     /** Check the request, but change nothing */
     dryRun?: boolean;
+    /** Facts about the group that must still hold: `offsets`, the committed offsets that the request affects, sorted as text, as in `orders-0:17,orders-1:4` */
+    ifMatch?: string;
+    /** `*` if the group must not exist */
+    ifNoneMatch?: string;
     /** The first record, the end, or the committed offset */
     to?: 'earliest' | 'latest' | 'current';
     /** This offset */
@@ -1672,6 +1765,10 @@ export interface RouteMethods {
     group: string;
     topic: string;
     partition?: number;
+    /** Facts about the group that must still hold: `offsets`, the committed offsets that the request affects, sorted as text, as in `orders-0:17,orders-1:4` */
+    ifMatch?: string;
+    /** `*` if the group must not exist */
+    ifNoneMatch?: string;
   }, options?: RequestOptions): Promise<void>;
   /**
    * Get records from a queue, and lock them.
@@ -1792,6 +1889,10 @@ export interface RouteMethods {
     transactionalId: string;
     /** Check the request, but change nothing */
     dryRun?: boolean;
+    /** Facts about the transaction that must still hold: `producerId`, `producerEpoch` and `startedAt` */
+    ifMatch?: string;
+    /** `*` if the transaction must not exist */
+    ifNoneMatch?: string;
   }, options?: RequestOptions): Promise<Transaction>;
   /** Find transactions that are open in a partition, although no coordinator runs them. */
   findHangingTransactions(input?: {
@@ -1835,6 +1936,10 @@ export interface RouteMethods {
    */
   setUser(input: {
     user: string;
+    /** Facts about the user that must still hold: only `*` */
+    ifMatch?: string;
+    /** `*` if the user must not exist */
+    ifNoneMatch?: string;
     password: string;
     /** Default: all */
     mechanisms?: ('SCRAM-SHA-256' | 'SCRAM-SHA-512')[];
@@ -1926,6 +2031,10 @@ export interface RouteMethods {
   updateQuotas(input: {
     /** Check the request, but change nothing */
     dryRun?: boolean;
+    /** Facts about the quota that must still hold: the value of each quota in the request, by its name */
+    ifMatch?: string;
+    /** `*` if the quota must not exist */
+    ifNoneMatch?: string;
     /** The clients that the quotas apply to. `null` means all that have no quota of their own */
     clients: {
       user?: string | null;
@@ -1974,12 +2083,12 @@ export const routes: Readonly<Record<string, RouteCall>> = {
   listBrokers: {"method":"GET","path":"/v1/brokers","result":"json"},
   getBroker: {"method":"GET","path":"/v1/brokers/{broker}","result":"json"},
   getGoals: {"method":"GET","path":"/v1/goals","result":"json"},
-  retireBroker: {"method":"PUT","path":"/v1/goals/retire/{broker}","body":"*","query":["dryRun"],"result":"json"},
-  cancelRetirement: {"method":"DELETE","path":"/v1/goals/retire/{broker}","result":"json"},
+  retireBroker: {"method":"PUT","path":"/v1/goals/retire/{broker}","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"body":"*","query":["dryRun"],"result":"json"},
+  cancelRetirement: {"method":"DELETE","path":"/v1/goals/retire/{broker}","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"result":"json"},
   balanceCluster: {"method":"PUT","path":"/v1/goals/balance","body":"*","query":["dryRun"],"result":"json"},
-  cancelBalance: {"method":"DELETE","path":"/v1/goals/balance","result":"json"},
-  changeReplicationFactor: {"method":"PUT","path":"/v1/goals/replication-factor/{topic}","body":"*","query":["dryRun"],"result":"json"},
-  cancelReplicationFactorChange: {"method":"DELETE","path":"/v1/goals/replication-factor/{topic}","result":"json"},
+  cancelBalance: {"method":"DELETE","path":"/v1/goals/balance","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"result":"json"},
+  changeReplicationFactor: {"method":"PUT","path":"/v1/goals/replication-factor/{topic}","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"body":"*","query":["dryRun"],"result":"json"},
+  cancelReplicationFactorChange: {"method":"DELETE","path":"/v1/goals/replication-factor/{topic}","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"result":"json"},
   getBackup: {"method":"GET","path":"/v1/backup","result":"json"},
   getBrokerMetrics: {"method":"GET","path":"/v1/brokers/{broker}/metrics","result":"json"},
   listClients: {"method":"GET","path":"/v1/clients","result":"json"},
@@ -1990,19 +2099,23 @@ export const routes: Readonly<Record<string, RouteCall>> = {
   listTopics: {"method":"GET","path":"/v1/topics","result":"json"},
   createTopic: {"method":"POST","path":"/v1/topics","body":"*","query":["dryRun"],"result":"json"},
   getTopic: {"method":"GET","path":"/v1/topics/{topic}","result":"json"},
-  updateTopic: {"method":"PATCH","path":"/v1/topics/{topic}","body":"*","query":["dryRun"],"result":"json"},
-  deleteTopic: {"method":"DELETE","path":"/v1/topics/{topic}","result":"nothing"},
+  updateTopic: {"method":"PATCH","path":"/v1/topics/{topic}","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"body":"*","query":["dryRun"],"result":"json"},
+  deleteTopic: {"method":"DELETE","path":"/v1/topics/{topic}","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"result":"nothing"},
   listPartitions: {"method":"GET","path":"/v1/topics/{topic}/partitions","result":"json"},
-  deleteRecords: {"method":"DELETE","path":"/v1/topics/{topic}/records","result":"json"},
+  deleteRecords: {"method":"DELETE","path":"/v1/topics/{topic}/records","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"result":"json"},
   listTopicGroups: {"method":"GET","path":"/v1/topics/{topic}/groups","result":"json"},
   getTopicConfig: {"method":"GET","path":"/v1/topics/{topic}/config","result":"json"},
-  updateTopicConfig: {"method":"PATCH","path":"/v1/topics/{topic}/config","body":"config","query":["dryRun"],"result":"nothing"},
+  updateTopicConfig: {"method":"PATCH","path":"/v1/topics/{topic}/config","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"body":"config","query":["dryRun"],"result":"nothing"},
+  checkTopicConfig: {"method":"POST","path":"/v1/topics/{topic}/config/check","body":"config","query":[],"result":"json"},
   getGroupConfig: {"method":"GET","path":"/v1/groups/{group}/config","result":"json"},
-  updateGroupConfig: {"method":"PATCH","path":"/v1/groups/{group}/config","body":"config","query":["dryRun"],"result":"nothing"},
+  updateGroupConfig: {"method":"PATCH","path":"/v1/groups/{group}/config","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"body":"config","query":["dryRun"],"result":"nothing"},
+  checkGroupConfig: {"method":"POST","path":"/v1/groups/{group}/config/check","body":"config","query":[],"result":"json"},
   getBrokerConfig: {"method":"GET","path":"/v1/brokers/{broker}/config","result":"json"},
-  updateBrokerConfig: {"method":"PATCH","path":"/v1/brokers/{broker}/config","body":"config","query":["dryRun"],"result":"nothing"},
+  updateBrokerConfig: {"method":"PATCH","path":"/v1/brokers/{broker}/config","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"body":"config","query":["dryRun"],"result":"nothing"},
+  checkBrokerConfig: {"method":"POST","path":"/v1/brokers/{broker}/config/check","body":"config","query":[],"result":"json"},
   getClusterConfig: {"method":"GET","path":"/v1/cluster/config","result":"json"},
-  updateClusterConfig: {"method":"PATCH","path":"/v1/cluster/config","body":"config","query":["dryRun"],"result":"nothing"},
+  updateClusterConfig: {"method":"PATCH","path":"/v1/cluster/config","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"body":"config","query":["dryRun"],"result":"nothing"},
+  checkClusterConfig: {"method":"POST","path":"/v1/cluster/config/check","body":"config","query":[],"result":"json"},
   writeRecords: {"method":"POST","path":"/v1/topics/{topic}/records","headers":{"idempotencyKey":"idempotency-key","ifMatch":"if-match"},"body":"records","query":["key","partition","timestamp","header","allowExpired","encode","valueSubject","valueVersion","valueSchemaId","valueMessage","keySubject","keyVersion","keySchemaId","keyMessage"],"result":"json"},
   readRecord: {"method":"GET","path":"/v1/topics/{topic}/partitions/{partition}/records/{offset}","result":"response"},
   readRecords: {"method":"GET","path":"/v1/topics/{topic}/records","result":"records"},
@@ -2017,27 +2130,27 @@ export const routes: Readonly<Record<string, RouteCall>> = {
   takeOverRegistry: {"method":"POST","path":"/v1/registry/takeover","result":"nothing"},
   listGroups: {"method":"GET","path":"/v1/groups","result":"json"},
   getGroup: {"method":"GET","path":"/v1/groups/{group}","result":"json"},
-  deleteGroup: {"method":"DELETE","path":"/v1/groups/{group}","result":"nothing"},
+  deleteGroup: {"method":"DELETE","path":"/v1/groups/{group}","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"result":"nothing"},
   getGroupOffsets: {"method":"GET","path":"/v1/groups/{group}/offsets","result":"json"},
   commitGroupOffsets: {"method":"PUT","path":"/v1/groups/{group}/offsets","body":"*","query":[],"result":"nothing"},
-  resetGroupOffsets: {"method":"POST","path":"/v1/groups/{group}/offsets/reset","body":"*","query":["dryRun"],"result":"json"},
-  deleteGroupOffsets: {"method":"DELETE","path":"/v1/groups/{group}/offsets","result":"nothing"},
+  resetGroupOffsets: {"method":"POST","path":"/v1/groups/{group}/offsets/reset","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"body":"*","query":["dryRun"],"result":"json"},
+  deleteGroupOffsets: {"method":"DELETE","path":"/v1/groups/{group}/offsets","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"result":"nothing"},
   claimRecords: {"method":"POST","path":"/v1/groups/{group}/claims","result":"json"},
   acknowledgeRecords: {"method":"POST","path":"/v1/groups/{group}/claims/acknowledge","body":"*","query":[],"result":"nothing"},
   renewClaim: {"method":"POST","path":"/v1/groups/{group}/claims/renew","body":"*","query":[],"result":"json"},
   listTransactions: {"method":"GET","path":"/v1/transactions","result":"json"},
   getTransaction: {"method":"GET","path":"/v1/transactions/{transactionalId}","result":"json"},
-  abortTransaction: {"method":"POST","path":"/v1/transactions/{transactionalId}/abort","result":"json"},
+  abortTransaction: {"method":"POST","path":"/v1/transactions/{transactionalId}/abort","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"result":"json"},
   findHangingTransactions: {"method":"GET","path":"/v1/hanging-transactions","result":"json"},
   abortHangingTransaction: {"method":"POST","path":"/v1/hanging-transactions/abort","body":"*","query":["dryRun"],"result":"json"},
   listUsers: {"method":"GET","path":"/v1/users","result":"json"},
-  setUser: {"method":"PUT","path":"/v1/users/{user}","body":"*","query":[],"result":"json"},
+  setUser: {"method":"PUT","path":"/v1/users/{user}","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"body":"*","query":[],"result":"json"},
   deleteUser: {"method":"DELETE","path":"/v1/users/{user}","result":"nothing"},
   listAcls: {"method":"GET","path":"/v1/acls","result":"json"},
   createAcls: {"method":"POST","path":"/v1/acls","body":"*","query":[],"result":"json"},
   deleteAcls: {"method":"DELETE","path":"/v1/acls","result":"json"},
   listQuotas: {"method":"GET","path":"/v1/quotas","result":"json"},
-  updateQuotas: {"method":"PATCH","path":"/v1/quotas","body":"*","query":["dryRun"],"result":"nothing"},
+  updateQuotas: {"method":"PATCH","path":"/v1/quotas","headers":{"ifMatch":"if-match","ifNoneMatch":"if-none-match"},"body":"*","query":["dryRun"],"result":"nothing"},
   createTicket: {"method":"POST","path":"/v1/tickets","body":"*","query":[],"result":"json"},
   getHealth: {"method":"GET","path":"/v1/health","result":"json"},
 };

@@ -62,6 +62,14 @@ describe('the brokers of `up` and startCluster()', () => {
     expect(brokers.get(2)).toEqual(healthy);
   });
 
+  test('a retired broker that still runs does not allow a stop of the last broker of the cluster', async () => {
+    // The metadata has only the brokers 1 to 3.
+    brokers.set(1, { ...healthy, state: 'stopped' }).set(4, healthy);
+
+    expect((await send(listen(controls), 'PUT', '/v1/faults/2', { state: 'stopped' })).body.code).toBe('LAST_BROKER');
+    expect((await send(listen(controls), 'PUT', '/v1/faults/4', { state: 'stopped' })).status).toBe(200);
+  });
+
   test('a stopped broker cannot be paused', async () => {
     brokers.set(1, { ...healthy, state: 'stopped' });
 

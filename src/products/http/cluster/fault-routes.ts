@@ -1,7 +1,7 @@
 import Type, { type Static } from 'typebox';
-import { type BrokerFaults, brokerStates, type ClusterControls, isReachable } from '../cluster-controls.ts';
+import { type BrokerFaults, brokerStates, isReachable } from '../cluster-controls.ts';
 import { HttpProblem } from '../errors/problem.ts';
-import { authorize } from '../route/context.ts';
+import { authorize, type RouteContext } from '../route/context.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { oneOf } from '../route/schemas.ts';
 
@@ -50,7 +50,7 @@ export const faultRoutes: readonly Route[] = [
       authorize(context, 'alter', 'cluster');
       const { isolated, ...rest } = body;
       const changes = { ...rest, ...(isolated !== undefined && { isIsolated: isolated }) };
-      const changed = await checkChanges(context.controls!, broker, changes);
+      const changed = await checkChanges(context, broker, changes);
       await context.controls!.change(broker, changes);
       return faultsToJson([broker, changed]);
     },
@@ -58,14 +58,17 @@ export const faultRoutes: readonly Route[] = [
 ];
 
 /** @returns the faults after the change @throws HttpProblem 404, 409 */
-async function checkChanges(controls: ClusterControls, id: number, changes: Partial<BrokerFaults>): Promise<BrokerFaults> {
-  const brokers = await controls.list();
+async function checkChanges({ controls, cluster }: RouteContext, id: number, changes: Partial<BrokerFaults>): Promise<BrokerFaults> {
+  const brokers = await controls!.list();
   const current = brokers.get(id);
   if (current === undefined) throw new HttpProblem(404, 'BROKER_ID_NOT_REGISTERED', `Broker ${id} does not exist.`);
   const changed = { ...current, ...changes };
   if (current.state === 'stopped' && changed.state === 'paused')
     throw new HttpProblem(409, 'INVALID_REQUEST', `Broker ${id} is stopped, so it cannot be paused. Start it first.`);
-  const hasOthers = [...brokers].some(([other, each]) => other !== id && isReachable(each));
+  // Count only registered brokers. A retired broker still runs, but the other brokers' pages cannot use it.
+  const hasOthers = cluster.metadata.brokers
+    .all()
+    .some(({ id: other }) => other !== id && brokers.has(other) && isReachable(brokers.get(other)!));
   if (isReachable(current) && !isReachable(changed) && !hasOthers)
     throw new HttpProblem(
       409,

@@ -1,10 +1,12 @@
 import Type, { type Static } from 'typebox';
-import { alterGoals, type GoalRequest, readGoalProgress } from '#admin';
+import { alterGoals, type GoalProgress, type GoalRequest, readGoalProgress } from '#admin';
 import { KafkaError } from '#protocol';
 import { pluralize } from '#text';
 import { HttpProblem } from '../errors/problem.ts';
 import type { RouteContext } from '../route/context.ts';
+import type { Target } from '../route/preconditions.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
+import { topicTarget } from '../route/topic-target.ts';
 import { Goals, goalsToJson, Plan, planToJson } from './goal-json.ts';
 
 const maxInt32 = 2 ** 31 - 1;
@@ -67,6 +69,14 @@ export const goalRoutes: readonly Route[] = [
         }),
       ),
     }),
+    target: {
+      noun: 'plan',
+      facts: '`fewerReplicas`, as in `orders:2,payments:2`',
+      async read({ params: { broker } }, context) {
+        const { fewerReplicas } = await send(context, { retire: [broker] }, { dryRun: true });
+        return { fewerReplicas: String(fewerReplicas.map(({ topic, to }) => `${topic}:${to}`)) };
+      },
+    },
     async handle({ params: { broker }, query, body: { allowFewerReplicas = false, ...options } }, context) {
       const goal = { retire: [broker], allowFewerReplicas };
       try {
@@ -84,6 +94,7 @@ export const goalRoutes: readonly Route[] = [
     method: 'DELETE',
     summary: 'Cancel the retirement of a broker',
     description: `A broker that is already retired can then join the cluster again. ${revertsMoves}`,
+    target: unfinishedGoal(({ retiring }, { broker }) => retiring.includes(Number(broker))),
     handle: ({ params, query }, context) => send(context, { cancel: true, retire: [params.broker] }, query),
   }),
   jsonRoute({
@@ -101,6 +112,7 @@ export const goalRoutes: readonly Route[] = [
     method: 'DELETE',
     summary: 'Cancel the balancing of the cluster',
     description: revertsMoves,
+    target: unfinishedGoal(({ balance }) => balance),
     handle: ({ query }, context) => send(context, { cancel: true, balance: true }, query),
   }),
   jsonRoute({
@@ -113,6 +125,7 @@ export const goalRoutes: readonly Route[] = [
       replicationFactor: Type.Integer({ minimum: 1, maximum: maxReplicas, description: 'New replication factor' }),
       throttledRate,
     }),
+    target: topicTarget,
     async handle({ params, query, body: { replicationFactor, ...options } }, context) {
       try {
         return await send(context, { replicationFactors: [{ topic: params['topic']!, replicationFactor }] }, { ...query, ...options });
@@ -127,10 +140,26 @@ export const goalRoutes: readonly Route[] = [
     method: 'DELETE',
     summary: 'Cancel the change of a replication factor',
     description: revertsMoves,
+    target: unfinishedGoal(({ replicationFactors }, { topic }) => replicationFactors.some((each) => each.topic === topic)),
     handle: ({ params, query }, context) =>
       send(context, { cancel: true, replicationFactors: [{ topic: params['topic']!, replicationFactor: -1 }] }, query),
   }),
 ];
+
+/** A goal as the target of a route. It exists until it is reached or canceled. */
+function unfinishedGoal(
+  isUnfinished: (goals: GoalProgress, params: Readonly<Record<string, unknown>>) => boolean,
+): Target<{ readonly params: Readonly<Record<string, unknown>> }> {
+  return {
+    noun: 'goal',
+    facts: 'only `*`, for a goal that is unfinished',
+    changed: 'was reached or canceled in the meantime',
+    async read({ params }, context) {
+      requireGoals(context);
+      return isUnfinished(await readGoalProgress(context.cluster), params) ? {} : undefined;
+    },
+  };
+}
 
 async function send(
   context: RouteContext,

@@ -1,6 +1,6 @@
 import Type, { type Static, type TObject } from 'typebox';
-import { describeBrokers, describeSettings } from '#admin';
-import { alterSettings, type Cluster, type Setting, type SettingsOwner } from '#client';
+import { addBrokerDefaults, describeBrokers, describeSettings, findSettingLosses, findTopic } from '#admin';
+import { alterSettings, type Cluster, ownSourceOf, type Setting, type SettingsOwner } from '#client';
 import { HttpProblem } from '../errors/problem.ts';
 import { jsonRoute, type Route, type RouteTag } from '../route/route.ts';
 import { dryRun, nullable, type SettingChanges, settingChanges, text } from '../route/schemas.ts';
@@ -76,10 +76,12 @@ export const settingsRoutes: readonly Route[] = paths.flatMap(({ id, subject, ex
     summary: `List the settings of ${subject}`,
     query: Type.Object({ changed: Type.Optional(Type.Boolean({ description: 'Omit settings that have their default value' })) }),
     response: Type.Object({ config: Type.Array(ConfigEntry) }),
-    async handle({ params, query }, { cluster }) {
+    async handle({ params, query }, { broker, cluster }) {
       const owner = ownerOf(params as Record<string, string>);
       await requireBroker(cluster, owner);
-      const settings = await describeSettings(cluster, owner);
+      let settings = await describeSettings(cluster, owner);
+      const example = broker ?? cluster.metadata.brokers.all()[0];
+      if (owner.kind === 'broker' && example !== undefined) settings = await addBrokerDefaults(cluster, owner, settings, example.id);
       return { config: settings.filter(({ source }) => !query.changed || source !== 'default').map(settingToJson) };
     },
   }),
@@ -92,6 +94,20 @@ export const settingsRoutes: readonly Route[] = paths.flatMap(({ id, subject, ex
     query: Type.Object({ dryRun }),
     body: settingChanges(example),
     bodyName: 'config',
+    target: {
+      noun: 'setting',
+      facts: 'the own value of each setting by its name (empty if it is inherited), `deletesRecords`, and for a topic `topicId`',
+      async read({ params, body }, { cluster }) {
+        const owner = ownerOf(params as Record<string, string>);
+        await requireBroker(cluster, owner);
+        const own = (await describeSettings(cluster, owner)).filter(({ source }) => source === ownSourceOf(owner));
+        return {
+          ...Object.fromEntries([...Object.keys(body).map((name) => [name, null]), ...own.map(({ name, value }) => [name, value])]),
+          deletesRecords: (await checkChanges(cluster, owner, body)).length > 0,
+          ...(owner.kind === 'topic' && { topicId: (await findTopic(cluster, owner.name)).id }),
+        };
+      },
+    },
     async handle({ params, query, body }, { cluster }) {
       const owner = ownerOf(params as Record<string, string>);
       await requireBroker(cluster, owner);
@@ -99,7 +115,30 @@ export const settingsRoutes: readonly Route[] = paths.flatMap(({ id, subject, ex
       return undefined;
     },
   }),
+  jsonRoute({
+    id: `check${id}`,
+    method: 'POST',
+    ...place,
+    path: `${place.path}/check`,
+    summary: `Check new settings of ${subject}, and list the records that they would delete`,
+    changesNothing: true,
+    body: settingChanges(example),
+    bodyName: 'config',
+    response: Type.Object({ losses: Type.Array(Type.String(), { description: 'What the brokers would delete, as text for people' }) }),
+    async handle({ params, body }, { cluster }) {
+      const owner = ownerOf(params as Record<string, string>);
+      await requireBroker(cluster, owner);
+      return { losses: await checkChanges(cluster, owner, body) };
+    },
+  }),
 ]);
+
+/** @returns what the changes would delete @throws KafkaError INVALID_CONFIG */
+async function checkChanges(cluster: Cluster, owner: SettingsOwner, settings: Static<typeof SettingChanges>): Promise<string[]> {
+  const changes = settingsToText(settings);
+  await alterSettings(cluster, owner, changes, { isDryRun: true });
+  return findSettingLosses(cluster, owner, changes);
+}
 
 /** @throws HttpProblem 404 for a broker that does not exist */
 async function requireBroker(cluster: Cluster, { kind, name }: SettingsOwner): Promise<void> {

@@ -44,6 +44,10 @@ const httpErrors: Readonly<Record<string, ErrorDescription>> = {
     meaning: 'Another request with the same Idempotency-Key had different records.',
     hint: 'Use a new Idempotency-Key for each request. Use the same one again only to retry an unchanged request.',
   },
+  TARGET_CHANGED: {
+    meaning: 'The thing to change is not as the header If-Match or If-None-Match describes it.',
+    hint: 'Look at its current state, and decide again.',
+  },
   PRECONDITION_FAILED: {
     meaning: 'Other records were written first, so the next offset of the partition is not the one in If-Match.',
     hint: 'Read the new records. If the request still makes sense, send it again with the current endOffset.',

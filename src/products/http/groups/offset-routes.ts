@@ -10,10 +10,11 @@ import {
 } from '#admin';
 import { type Cluster, deleteOffsets, deleteShareOffsets, describeGroup, nameOf, type OffsetToCommit } from '#client';
 import { KafkaError } from '#protocol';
-import { datetimeExamples, durationExamples, parseDatetime, parseDuration } from '#text';
+import { datetimeExamples, durationExamples, offsetsFact, parseDatetime, parseDuration } from '#text';
 import { HttpProblem, httpProblemOfErrorCode, invalidRequestError, quote } from '../errors/problem.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { dryRun, Int64, maxListItems, nullable, oneOf, text } from '../route/schemas.ts';
+import { offsetsTarget } from './offsets-target.ts';
 
 const partition = Type.Integer({ minimum: 0 });
 const Offset = Type.Object(
@@ -97,6 +98,13 @@ export const groupOffsetRoutes: readonly Route[] = [
         }),
       ),
     }),
+    target: {
+      ...offsetsTarget,
+      async read({ params, body }, { cluster }) {
+        const places = await listPartitionsInScope(cluster, params['group']!, scopeOfReset(body));
+        return { offsets: offsetsFact(await planReset(cluster, params['group']!, places, { to: 'current' })) };
+      },
+    },
     async handle({ params, query, body }, { clock, cluster }) {
       const group = params['group']!;
       const target = targetOfReset(body, clock.now());
@@ -113,6 +121,7 @@ export const groupOffsetRoutes: readonly Route[] = [
     tag: 'Groups',
     summary: 'Delete the committed offsets of a group for a topic',
     query: Type.Object({ topic: text('topicName'), partition: Type.Optional(partition) }),
+    target: offsetsTarget,
     async handle({ params, query }, { cluster }) {
       const partitions = query.partition === undefined ? 'all' : [query.partition];
       await deleteOffsetsOf(cluster, params['group']!, [{ topic: query.topic, partitions }]);

@@ -15,6 +15,7 @@ import { findForbiddenGroups } from '#client/groups/list-groups.ts';
 import { matchRank, pageOf, pageParameters, pageProperties } from '../route/page.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { Int64, nullable, oneOf, text } from '../route/schemas.ts';
+import { offsetsTarget } from './offsets-target.ts';
 
 const properties = {
   group: Type.String(),
@@ -223,6 +224,7 @@ export const groupRoutes: readonly Route[] = [
     tag: 'Groups',
     summary: 'Delete a group with its committed offsets',
     description: 'Fails with 409 while the group has members.',
+    target: offsetsTarget,
     async handle({ params }, { cluster }) {
       await deleteGroup(cluster, params['group']!);
       return undefined;

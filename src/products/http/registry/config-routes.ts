@@ -2,10 +2,11 @@ import Type, { type Static } from 'typebox';
 import type { ConfigChange } from '#schemas';
 import { compatibilityLevels, compatibilityPolicies, modes } from '#schemas/model/registry.ts';
 import { parseContext } from '#schemas/model/subjects.ts';
+import type { Target } from '../route/preconditions.ts';
 import type { Route } from '../route/route.ts';
 import { text } from '../route/schemas.ts';
 import { ConfigJson, ConfigResponseJson, Names, queryWith, subjectParameter } from './registry-json.ts';
-import { audited, pageOf, parseName, type RegistryContext, registryRoute } from './registry-route.ts';
+import { audited, ignoreNotFound, pageOf, parseName, type RegistryContext, registryRoute } from './registry-route.ts';
 import { subjectActions } from './subject-rights.ts';
 import { storeTopicContexts } from './topic-contexts.ts';
 
@@ -50,6 +51,14 @@ function routesOfScope(scope: 'Global' | 'Subject'): Route[] {
   const params = Type.Object(isGlobal ? {} : { subject: subjectParameter }) as Type.TObject<{ subject: Type.TOptional<Type.TString> }>;
   const the = (what: string) => (isGlobal ? `the global ${what}` : `the ${what} of a subject or context`);
   const nameOf = (subject: string | undefined) => (subject === undefined ? 'the registry' : `subject ${subject}`);
+  const target: Target<{ params: { subject?: string } }, RegistryContext> = {
+    noun: 'config',
+    facts: '`compatibility`, which is empty for a subject without a level of its own',
+    async read({ params: { subject } }, { registry, rights }) {
+      await rights.authorize('read', subject);
+      return { compatibility: (await registry.getConfig(subject, {}).catch(ignoreNotFound))?.compatibilityLevel ?? null };
+    },
+  };
   return [
     registryRoute({
       id: `get${scope}Config`,
@@ -71,6 +80,7 @@ function routesOfScope(scope: 'Global' | 'Subject'): Route[] {
       summary: `Change ${the('config')}`,
       params,
       body: ConfigJson,
+      target,
       response: ConfigResponseJson,
       async handle({ params: { subject }, body }, context) {
         const { registry, rights } = context;
@@ -92,6 +102,7 @@ function routesOfScope(scope: 'Global' | 'Subject'): Route[] {
       path: `/config${suffix}`,
       summary: `Reset ${the('config')}`,
       params,
+      target,
       response: ConfigResponseJson,
       async handle({ params: { subject } }, context) {
         await context.rights.authorize('configure', subject);

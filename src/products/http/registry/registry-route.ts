@@ -4,6 +4,7 @@ import { RegistryError } from '#schemas/model/errors.ts';
 import { anonymous } from '#transport';
 import { quote } from '../errors/problem.ts';
 import type { RouteContext } from '../route/context.ts';
+import type { Target } from '../route/preconditions.ts';
 import { type JsonRoute, jsonRoute, type Route, type RouteInput, rawRoute } from '../route/route.ts';
 import { registryApi } from './registry-api.ts';
 import { SubjectRights } from './subject-rights.ts';
@@ -19,6 +20,7 @@ interface RegistryRoute<Params, Query, Body, Result> extends Pick<JsonRoute, 'id
   readonly params?: Params;
   readonly query?: Query;
   readonly body?: Body;
+  readonly target?: Target<NoInfer<RouteInput<Typed<Params>, Typed<Query>, Typed<Body>>>, RegistryContext>;
   handle(input: RouteInput<Typed<Params>, Typed<Query>, Typed<Body>>, context: RegistryContext): Promise<Result>;
 }
 
@@ -43,13 +45,23 @@ export function schemaTextRoute<Params extends TObject, Query extends TObject>(
 }
 
 function withRegistry<Params, Query, Body>(route: RegistryRoute<Params, Query, Body, unknown>) {
+  const { target } = route;
+  const extend =
+    <Input>(run: (input: Input, context: RegistryContext) => unknown) =>
+    async (input: Input, context: RouteContext) =>
+      run(input, { ...context, registry: await context.registries.served(), rights: new SubjectRights(context) });
   return {
     ...route,
     api: registryApi,
     ...((route.method === 'GET' || route.changesNothing) && { worksWithoutController: true }),
-    handle: async (input: Parameters<typeof route.handle>[0], context: RouteContext) =>
-      route.handle(input, { ...context, registry: await context.registries.served(), rights: new SubjectRights(context) }),
+    ...(target && { target: { ...target, read: extend(target.read) } }),
+    handle: extend(route.handle),
   };
+}
+
+/** Handles the error of a read. Returns undefined if the registry has not found the thing. */
+export function ignoreNotFound(error: unknown): undefined {
+  if (!(error instanceof RegistryError) || error.status !== 404) throw error;
 }
 
 /** Applies the parameters `offset` and `limit` to a list. */

@@ -2,11 +2,13 @@ import Type, { type Static } from 'typebox';
 import type { Registration, SchemaRegistry, SchemaRequest, Version } from '#schemas';
 import { RegistryError } from '#schemas/model/errors.ts';
 import { defaultContext, splitSubject } from '#schemas/model/subjects.ts';
+import { ascending } from '#text';
 import { invalidRequestError, quote } from '../errors/problem.ts';
+import type { Target } from '../route/preconditions.ts';
 import type { Route } from '../route/route.ts';
 import { text } from '../route/schemas.ts';
 import { Names, Numbers, queryWith, RegisteredJson, SchemaRequestJson, subjectParameter, VersionJson } from './registry-json.ts';
-import { audited, pageOf, type RegistryContext, registryRoute, schemaTextRoute } from './registry-route.ts';
+import { audited, ignoreNotFound, pageOf, type RegistryContext, registryRoute, schemaTextRoute } from './registry-route.ts';
 import { storeTopicContexts } from './topic-contexts.ts';
 
 const ofSubject = Type.Object({ subject: subjectParameter });
@@ -18,6 +20,26 @@ const compatibilityCheck = {
   body: SchemaRequestJson,
   response: Type.Object({ is_compatible: Type.Boolean(), messages: Type.Optional(Names) }),
 } as const;
+
+/** A subject without a version, or with only soft-deleted ones, does not exist, unless the request deletes it permanently. */
+const subjectTarget: Target<
+  { params: { subject: string; version?: string }; query: { permanent?: boolean; normalize?: boolean } },
+  RegistryContext
+> = {
+  noun: 'subject',
+  facts: '`version` and `schemaId`, of the version in the path or else the latest one',
+  async read({ params: { subject, version }, query: { permanent: deleted = false } }, { registry, rights }) {
+    const options = { deleted, ...(await rights.authorizeResolved(registry, 'read', subject)) };
+    const versions = await registry.listVersions(subject, options).catch(ignoreNotFound);
+    if (!versions?.length) return undefined;
+    const found = await registry.getVersion(
+      subject,
+      version === undefined ? versions.toSorted(ascending).at(-1)! : parseVersion(version),
+      options,
+    );
+    return { version: found.version, schemaId: found.id };
+  },
+};
 
 /** Confluent's routes for subjects and their versions. */
 export const subjectRoutes: readonly Route[] = [
@@ -39,6 +61,7 @@ export const subjectRoutes: readonly Route[] = [
     query: queryWith('normalize'),
     body: SchemaRequestJson,
     response: RegisteredJson,
+    target: subjectTarget,
     async handle({ params: { subject }, query, body }, context) {
       const { registry, rights } = context;
       const resolved = await rights.authorizeResolved(registry, 'register', subject);
@@ -159,6 +182,7 @@ export const subjectRoutes: readonly Route[] = [
     params: ofSubject,
     query: queryWith('permanent'),
     response: Numbers,
+    target: subjectTarget,
     async handle({ params: { subject }, query }, context) {
       const resolved = await context.rights.authorizeResolved(context.registry, 'delete', subject);
       const describe = () => `${deletionOf(query)} subject ${resolved.resolvedSubject}`;
@@ -177,6 +201,7 @@ export const subjectRoutes: readonly Route[] = [
     params: ofVersion,
     query: queryWith('permanent'),
     response: Type.Integer(),
+    target: subjectTarget,
     async handle({ params: { subject, version: versionText }, query }, context) {
       const resolved = await context.rights.authorizeResolved(context.registry, 'delete', subject);
       const version = parseVersion(versionText);

@@ -1,11 +1,13 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import Type, { type Static, type TObject, type TSchema } from 'typebox';
+import type { Facts } from '#text';
 import type { HttpProblem } from '../errors/problem.ts';
 import type { ByteRate } from '../server/client-quota.ts';
 import { type Api, v1Api } from './apis.ts';
 import type { RouteContext } from './context.ts';
 import type { Feature } from './features.ts';
+import { checkPreconditions, preconditionHeaders, type Target } from './preconditions.ts';
 import { text } from './schemas.ts';
 
 /** Groups of routes in the documentation. */
@@ -67,6 +69,8 @@ export interface RouteInput<Params, Query, Body> {
   readonly query: Query;
   readonly body: Body;
   readonly headers: IncomingHttpHeaders;
+  /** The facts that have passed If-Match. Pass them on if Kafka's request can carry them, so that no change fits in between. */
+  readonly confirmed?: Facts | undefined;
 }
 
 /** A route with a JSON request and a JSON response. */
@@ -131,6 +135,8 @@ export function jsonRoute<
     readonly query?: Query;
     readonly body?: Body;
     readonly response?: Response;
+    /** The thing that the route changes, for If-Match and If-None-Match. */
+    readonly target?: Target<NoInfer<RouteInput<Parameters<Params>, Typed<Query>, Typed<Body>>>>;
     location?(response: Typed<Response>): string;
     handle(
       input: RouteInput<Parameters<Params>, Typed<Query>, Typed<Body>>,
@@ -139,7 +145,15 @@ export function jsonRoute<
     ): Promise<Typed<Response>>;
   },
 ): JsonRoute {
-  return { kind: 'json', ...defaultsOf(route.path), ...route } as unknown as JsonRoute;
+  const { target } = route;
+  const handle: typeof route.handle = async (input, context, request) =>
+    route.handle({ ...input, confirmed: await checkPreconditions(target!, input, context) }, context, request);
+  return {
+    kind: 'json',
+    ...defaultsOf(route.path),
+    ...route,
+    ...(target && { headers: preconditionHeaders(target), handle }),
+  } as unknown as JsonRoute;
 }
 
 /** Defines a raw route. The schemas determine the types of the handler. */

@@ -49,6 +49,14 @@ export const quotaRoutes: readonly Route[] = [
           'New values by name, such as `{"producer_byte_rate":1048576}`. Byte rates can have a unit, as in `1MiB/s`. `null` removes a quota',
       }),
     }),
+    target: {
+      noun: 'quota',
+      facts: 'the value of each quota in the request, by its name',
+      async read({ body }, { cluster }) {
+        const [found] = await findQuotas(cluster, toEntity(body.clients), { isExact: true });
+        return found && { ...Object.fromEntries(Object.keys(body.quotas).map((name) => [name, null])), ...quotasToJson(found).quotas };
+      },
+    },
     async handle({ query, body }, { cluster }) {
       const changes = Object.entries(body.quotas).map(([name, value]) => [name, value === null ? null : toQuota(name, value)]);
       await alterQuotas(cluster, toEntity(body.clients), Object.fromEntries(changes), { isDryRun: query.dryRun });

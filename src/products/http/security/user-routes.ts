@@ -53,6 +53,11 @@ export const userRoutes: readonly Route[] = [
       created: Type.Boolean({ description: 'Whether the user is new' }),
       mechanisms: Type.Array(mechanism),
     }),
+    target: {
+      noun: 'user',
+      facts: 'only `*`',
+      read: async ({ params }, { cluster }) => ((await findUsers(cluster, [params['user']!])).length > 0 ? {} : undefined),
+    },
     async handle({ params, body, headers }, { cluster, client }) {
       const { password, mechanisms = scramMechanisms, iterations = minScramIterations } = body;
       const user = params['user']!;

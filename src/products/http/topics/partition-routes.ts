@@ -4,7 +4,8 @@ import { deleteRecordsBefore } from '#client';
 import { KafkaError } from '#protocol';
 import { HttpProblem } from '../errors/problem.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
-import { Int64, nullable } from '../route/schemas.ts';
+import { Int64, nullable, text } from '../route/schemas.ts';
+import { topicTarget } from '../route/topic-target.ts';
 
 const brokerIds = (description?: string) => Type.Array(Type.Integer(), description === undefined ? {} : { description });
 
@@ -64,20 +65,32 @@ export const partitionRoutes: readonly Route[] = [
     query: Type.Object({
       partition: Type.Optional(Type.Integer({ minimum: 0, description: 'Delete only records of this partition' })),
       before: Type.Optional(Type.Integer({ minimum: 0, description: 'Keep records from this offset on. Needs `partition`' })),
+      ends: Type.Optional(
+        text('text', {
+          pattern: '^[0-9]{1,9}:[0-9]{1,18}(,[0-9]{1,9}:[0-9]{1,18})*$',
+          description: 'Delete only records of these partitions, up to these offsets, as in `0:17,2:4`',
+        }),
+      ),
     }),
     response: Type.Object({ partitions: Type.Array(Type.Object({ partition: Type.Integer(), earliestOffset: Int64 })) }),
-    async handle({ params, query: { partition, before } }, { cluster }) {
+    target: topicTarget,
+    async handle({ params, query: { partition, before, ends } }, { cluster }) {
       if (before !== undefined && partition === undefined)
         throw new HttpProblem(400, 'INVALID_REQUEST', '"before" is an offset of one partition, so "partition" is needed too.');
+      if (ends !== undefined && partition !== undefined) throw new HttpProblem(400, 'INVALID_REQUEST', 'Use either "ends" or "partition".');
       const topic = await findTopic(cluster, params['topic']!);
-      if (partition !== undefined && partition >= topic.partitions)
-        throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic.name} has no partition ${partition}`);
+      const given = ends?.split(',').map((pair) => pair.split(':')) ?? (partition === undefined ? undefined : [[partition, before]]);
+      const limits = given && new Map(given.map(([index, offset]) => [Number(index), offset]));
+      const unknown = limits?.keys().find((index) => index >= topic.partitions);
+      if (unknown !== undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic.name} has no partition ${unknown}`);
       // Read the end offsets only once. Then records that arrive later are not deleted, even if a request to a broker is retried.
-      const ends = (await readOffsetBounds(cluster, [topic])).get(topic.name)!;
-      const selected = ends
-        .map(({ latest }, index) => ({ topic: topic.name, partition: index, offset: latest }))
-        .filter((each) => partition === undefined || each.partition === partition)
-        .map((each) => ({ ...each, offset: before === undefined ? each.offset : BigInt(before) }));
+      const selected = (await readOffsetBounds(cluster, [topic]))
+        .get(topic.name)!
+        .map(({ latest }, index) => {
+          const limit = limits?.get(index);
+          return { topic: topic.name, partition: index, offset: limit === undefined ? latest : BigInt(limit) };
+        })
+        .filter((each) => limits?.has(each.partition) ?? true);
       const withoutLeader = selected.find(({ offset }) => offset === null);
       if (withoutLeader !== undefined)
         throw new HttpProblem(503, 'LEADER_NOT_AVAILABLE', `Partition ${topic.name}-${withoutLeader.partition} has no leader.`);

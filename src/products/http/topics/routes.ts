@@ -11,6 +11,7 @@ import { refreshTopics } from '../route/context.ts';
 import { matchRank, pageOf, pageParameters, pageProperties } from '../route/page.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { dryRun, nullable, oneOf, SettingChanges, text } from '../route/schemas.ts';
+import { topicTarget } from '../route/topic-target.ts';
 import { Topic, topicsWithTotals, topicToJson, totalBytes } from './topic-json.ts';
 
 const sortKeys = ['name', '-name', 'partitions', '-partitions', 'bytes', '-bytes', 'match'] as const;
@@ -151,6 +152,7 @@ export const topicRoutes: readonly Route[] = [
       { minProperties: 1, examples: [{ partitions: 6 }] },
     ),
     response: Topic,
+    target: topicTarget,
     async handle({ params, query, body }, { cluster }) {
       const before = await findTopic(cluster, params['topic']!);
       const { name } = before;
@@ -171,8 +173,9 @@ export const topicRoutes: readonly Route[] = [
     path: '/v1/topics/{topic}',
     tag: 'Topics',
     summary: 'Delete a topic with all its records',
-    async handle({ params }, { cluster }) {
-      await deleteTopic(cluster, params['topic']!);
+    target: topicTarget,
+    async handle({ params, confirmed }, { cluster }) {
+      await deleteTopic(cluster, params['topic']!, confirmed?.['id'] as string | undefined);
       return undefined;
     },
   }),

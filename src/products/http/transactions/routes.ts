@@ -9,7 +9,7 @@ import {
   planHangingAbort,
   transactionAsJson,
 } from '#admin';
-import { describeListedTransactions, isOpenTransaction, listAllTransactions } from '#client';
+import { describeListedTransactions, describeTransaction, isOpenTransaction, listAllTransactions } from '#client';
 import { pageOf, pageParameters, pageProperties } from '../route/page.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { dryRun, Int64, nullable, text } from '../route/schemas.ts';
@@ -98,8 +98,18 @@ export const transactionRoutes: readonly Route[] = [
     description: 'Returns the transaction as it was before. Fails with 409 unless its state is `Ongoing`.',
     query: Type.Object({ dryRun }),
     response: Transaction,
-    async handle({ params, query }, { clock, cluster }) {
-      return transactionAsJson(await (query.dryRun ? planAbort : abortTransaction)(cluster, params['transactionalId']!), clock.now());
+    target: {
+      noun: 'transaction',
+      facts: '`producerId`, `producerEpoch` and `startedAt`',
+      async read({ params }, { cluster }) {
+        const { state, producerId, producerEpoch, startedAt } = await describeTransaction(cluster, params['transactionalId']!);
+        return state === 'Ongoing' ? { producerId, producerEpoch, startedAt } : undefined;
+      },
+      changed: 'has ended in the meantime',
+    },
+    async handle({ params, query, confirmed }, { clock, cluster }) {
+      const id = params['transactionalId']!;
+      return transactionAsJson(await (query.dryRun ? planAbort : abortTransaction)(cluster, id, confirmed), clock.now());
     },
   }),
   jsonRoute({

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { api } from '../../api.ts';
 import { formatCountOf } from '../../format.ts';
 import { useMayChange } from '../../server.ts';
-import { notify } from '../toasts.tsx';
+import { changeOnClick, ifMatch } from '../attempts.ts';
 import { completedPart, describeWork } from './goal-words.ts';
 import { MoveTable, Obstacles } from './moves.tsx';
 import type { Goals } from './types.ts';
@@ -12,17 +12,13 @@ import type { Goals } from './types.ts';
 export function GoalProgress({ goals, onChanged }: { goals: Goals; onChanged(): void }): JSX.Element | null {
   const mayChange = useMayChange();
   if (goals.done && goals.runningMoves.length === 0) return null;
-  const cancel = async ({ name, sendCancel }: Goal) => {
-    try {
-      await sendCancel();
-      notify(`Canceled ${name}. Completed moves stay.`);
+  const cancel = ({ name, sendCancel }: Goal) =>
+    changeOnClick(async (attempt) => {
+      const result = await attempt(sendCancel(), async () => listGoals(await api.getGoals()).every((goal) => goal.name !== name));
       // Move the focus, because the button disappears. Keyboard users would otherwise start again at the top of the page.
       document.getElementById('content')?.focus();
-    } catch (error) {
-      notify((error as Error).message);
-    }
-    onChanged();
-  };
+      return `${result === undefined ? 'No longer running:' : 'Canceled'} ${name}. Completed moves stay.`;
+    }, onChanged);
   const part = completedPart(goals);
   return (
     <section class="notice goal-progress" aria-label="Goals">
@@ -30,7 +26,7 @@ export function GoalProgress({ goals, onChanged }: { goals: Goals; onChanged(): 
         <div class="goal" key={goal.name}>
           <strong>{goal.title}</strong>
           {mayChange && (
-            <button type="button" aria-label={`Cancel ${goal.name}`} onClick={() => void cancel(goal)}>
+            <button type="button" aria-label={`Cancel ${goal.name}`} onClick={cancel(goal)}>
               Cancel
             </button>
           )}
@@ -65,13 +61,13 @@ function listGoals({ retiring, balance, replicationFactors }: Goals): Goal[] {
     ...retiring.map((broker) => ({
       title: `Retiring broker ${broker}`,
       name: `the retirement of broker ${broker}`,
-      sendCancel: () => api.cancelRetirement({ broker }),
+      sendCancel: () => api.cancelRetirement({ broker }, ifMatch('*')),
     })),
-    ...(balance ? [{ title: 'Balancing the cluster', name: 'the balancing', sendCancel: () => api.cancelBalance() }] : []),
+    ...(balance ? [{ title: 'Balancing the cluster', name: 'the balancing', sendCancel: () => api.cancelBalance({}, ifMatch('*')) }] : []),
     ...replicationFactors.map(({ topic, replicationFactor: count }) => ({
       title: `Changing ${topic} to ${formatCountOf(count, 'replica')}`,
       name: `the change of ${topic}`,
-      sendCancel: () => api.cancelReplicationFactorChange({ topic }),
+      sendCancel: () => api.cancelReplicationFactorChange({ topic }, ifMatch('*')),
     })),
   ];
 }

@@ -1,12 +1,14 @@
 import './goals.css';
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatBytes } from '#text';
+import type { RequestOptions } from '#http/client/index.ts';
+import { type Facts, formatBytes } from '#text';
 import { useLoad } from '../../api.ts';
 import { formatCount } from '../../format.ts';
+import { ifMatch, isRefusal } from '../attempts.ts';
 import { Choice } from '../choice.tsx';
 import { DataTable } from '../data-table.tsx';
-import { Dialog } from '../dialog.tsx';
+import { Dialog, type Submit } from '../dialog.tsx';
 import { ErrorNotice } from '../error-notice.tsx';
 import { TextField } from '../field.tsx';
 import { describeWork } from './goal-words.ts';
@@ -23,38 +25,41 @@ export interface PlanDialogProps {
   /** Identifies the goal. When this value changes, the dialog loads a new plan. Undefined while the form is incomplete. */
   readonly goal: string | undefined;
   /** Sends the goal. `isConfirmed` is true if the user has accepted fewer replicas. */
-  send(options: { dryRun: boolean; throttledRate?: number }, isConfirmed: boolean, signal?: AbortSignal): Promise<Plan>;
+  send(options: { dryRun: boolean; throttledRate?: number }, isConfirmed: boolean, request: RequestOptions): Promise<Plan>;
+  /** The facts that must still hold when the goal is sent. */
+  facts?(plan: Plan): Facts;
+  /** Whether the controller has the goal, or has reached it. */
+  isApplied(): Promise<boolean>;
   /** The topics that would have fewer replicas after this goal. The user must confirm the reduction. */
   fewerReplicas?(plan: Plan): Plan['fewerReplicas'];
-  onStarted(): void;
-  onClose(): void;
   /** The text that explains the goal, and the form fields that are specific to the goal. */
   readonly children: ComponentChildren;
 }
 
 /** Shows the plan for a goal, from a dry run. When the user confirms, sends the goal to the controller. */
-export function PlanDialog({ goal, send, fewerReplicas, onStarted, children, ...dialog }: PlanDialogProps): JSX.Element {
+export function PlanDialog({ goal, send, facts, isApplied, fewerReplicas, children, ...dialog }: PlanDialogProps): JSX.Element {
   const [rate, setRate] = useState('');
-  /** The goal for which the user has accepted fewer replicas. */
+  /** The goal and the topics for which the user has accepted fewer replicas. */
   const [confirmed, confirm] = useState<string>();
   const throttledRate = Math.round(Number(rate) * bytesPerMebibyte);
   const isRateValid = rate === '' || (throttledRate > 0 && Number.isSafeInteger(throttledRate));
   const throttle = rate !== '' && isRateValid ? { throttledRate } : {};
   const { data, error, reload } = useLoad(
-    async (signal) => (goal === undefined ? undefined : send({ dryRun: true, ...throttle }, false, signal)),
+    async (signal) => (goal === undefined ? undefined : send({ dryRun: true, ...throttle }, false, { signal })),
     [goal, rate],
   );
   const plan = error === undefined ? data : undefined;
   const lowered = (plan && fewerReplicas?.(plan)) ?? [];
-  const isConfirmed = lowered.length > 0 && confirmed === goal;
-  const submit = async () => {
-    // Load the plan again if the request fails, because the cluster may have changed since the dry run. The user then needs the new plan,
+  const isConfirmed = lowered.length > 0 && confirmed === JSON.stringify([goal, lowered]);
+  const submit: Submit = async (_, attempt) => {
+    // Load the plan again after a refusal, because the cluster may have changed since the dry run. The user then needs the new plan,
     // for example to confirm fewer replicas.
-    await send({ dryRun: false, ...throttle }, isConfirmed).catch((thrown: unknown) => {
-      reload();
-      throw thrown;
-    });
-    onStarted();
+    await attempt(send({ dryRun: false, ...throttle }, isConfirmed, facts ? ifMatch(facts(plan!)) : {}), isApplied).catch(
+      (thrown: unknown) => {
+        if (isRefusal(thrown)) reload();
+        throw thrown;
+      },
+    );
   };
   return (
     <Dialog {...dialog} isWide isComplete={plan !== undefined && isRateValid && (lowered.length === 0 || isConfirmed)} submit={submit}>
@@ -79,7 +84,11 @@ export function PlanDialog({ goal, send, fewerReplicas, onStarted, children, ...
       {lowered.length > 0 && (
         <div class="notice warning">
           <FewerReplicas topics={lowered} />
-          <Choice label="Keep fewer replicas" isChosen={isConfirmed} onChange={(isChosen) => confirm(isChosen ? goal : undefined)} />
+          <Choice
+            label="Keep fewer replicas"
+            isChosen={isConfirmed}
+            onChange={(isChosen) => confirm(isChosen ? JSON.stringify([goal, lowered]) : undefined)}
+          />
         </div>
       )}
     </Dialog>

@@ -1,21 +1,19 @@
+import { openDialog } from '../open-dialog.tsx';
 import type { Setting, SettingsListProps } from './types.ts';
 import './settings.css';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { explainSetting } from '#text';
 import { useParameter } from '../../router.tsx';
 import { useMayChange } from '../../server.ts';
 import { SearchField } from '../search-field.tsx';
-import { notify } from '../toasts.tsx';
 import { WithCode } from '../with-code.tsx';
 import { SettingDialog } from './setting-dialog.tsx';
 import { rankOf } from './setting-values.ts';
 
 /** The settings of a topic, group or broker: changed ones first, with their defaults and documentation. */
 export function SettingsList(props: SettingsListProps): JSX.Element {
-  const { settings, owner, change, findConsequences, onChanged } = props;
+  const { settings, owner, onChanged } = props;
   const [search, setSearch] = useParameter('search');
-  const [edited, setEdited] = useState<Setting>();
   const text = search.toLowerCase();
   const found = settings.filter(({ name, documentation }) => `${name} ${documentation}`.toLowerCase().includes(text));
   found.sort((a, b) => rankOf(a.name) - rankOf(b.name));
@@ -36,25 +34,17 @@ export function SettingsList(props: SettingsListProps): JSX.Element {
             <h2>{title}</h2>
             <ul class="settings">
               {group.map((setting) => (
-                <SettingItem key={setting.name} setting={setting} isChanged={setting.source === owner} edit={() => setEdited(setting)} />
+                <SettingItem
+                  key={setting.name}
+                  setting={setting}
+                  isChanged={setting.source === owner}
+                  edit={() => openDialog(<SettingDialog {...props} setting={setting} />, onChanged)}
+                />
               ))}
             </ul>
           </section>
         );
       })}
-      {edited !== undefined && (
-        <SettingDialog
-          setting={edited}
-          isChanged={edited.source === owner}
-          findConsequences={findConsequences}
-          change={change}
-          onChanged={() => {
-            notify(`Changed ${edited.name}.`);
-            onChanged();
-          }}
-          onClose={() => setEdited(undefined)}
-        />
-      )}
     </>
   );
 }

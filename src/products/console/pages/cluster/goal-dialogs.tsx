@@ -1,20 +1,19 @@
 import type { JSX } from 'preact';
 import { api } from '../../api.ts';
-import { PlanDialog, type PlanDialogProps } from '../../components/goals/plan-dialog.tsx';
+import { PlanDialog } from '../../components/goals/plan-dialog.tsx';
 import { connectedBrokers } from '../../connection/connection.ts';
 
-type Callbacks = Pick<PlanDialogProps, 'onStarted' | 'onClose'>;
-
-export function RetireDialog({ broker, ...callbacks }: Callbacks & { readonly broker: number }): JSX.Element {
+export function RetireDialog({ broker }: { readonly broker: number }): JSX.Element {
   return (
     <PlanDialog
       title={`Retire broker ${broker}`}
       action="Retire"
       isDangerous
       goal={String(broker)}
-      send={(options, allowFewerReplicas, signal) => api.retireBroker({ broker, allowFewerReplicas, ...options }, signal && { signal })}
+      send={(options, allowFewerReplicas, request) => api.retireBroker({ broker, allowFewerReplicas, ...options }, request)}
       fewerReplicas={(plan) => plan.fewerReplicas}
-      {...callbacks}
+      facts={(plan) => ({ fewerReplicas: String(plan.fewerReplicas.map(({ topic, to }) => `${topic}:${to}`)) })}
+      isApplied={() => api.getGoals().then(({ retiring, retired }) => [...retiring, ...retired].includes(broker))}
     >
       <p>
         The controller moves the replicas and the vote of this broker to others, and then removes it from the cluster. Keep it running until
@@ -27,14 +26,14 @@ export function RetireDialog({ broker, ...callbacks }: Callbacks & { readonly br
   );
 }
 
-export function BalanceDialog(callbacks: Callbacks): JSX.Element {
+export function BalanceDialog(): JSX.Element {
   return (
     <PlanDialog
       title="Balance the cluster"
       action="Balance"
       goal="balance"
-      send={(options, _, signal) => api.balanceCluster(options, signal && { signal })}
-      {...callbacks}
+      send={(options, _, request) => api.balanceCluster(options, request)}
+      isApplied={async () => (await api.getGoals()).balance}
     >
       <p>The controller spreads replicas, leaders and bytes over all brokers and racks, with few moves. Clients keep working.</p>
     </PlanDialog>

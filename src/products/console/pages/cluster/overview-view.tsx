@@ -1,11 +1,11 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { formatBrokerIds } from '#text';
 import { api, useLoad } from '../../api.ts';
 import { GoalProgress } from '../../components/goals/goal-progress.tsx';
 import { useGoals } from '../../components/goals/use-goals.ts';
 import { Icon } from '../../components/icon.tsx';
 import { LoadResult } from '../../components/load-result.tsx';
+import { openDialog } from '../../components/open-dialog.tsx';
 import { useFaults } from '../../connection/broker-state.tsx';
 import { Problems, useLacksController } from '../../connection/health.tsx';
 import { useHealth, useMayChange } from '../../server.ts';
@@ -28,7 +28,6 @@ export function OverviewView(): JSX.Element {
   const { data: goals, reload: reloadGoals } = useGoals();
   const disks = useDisks(cluster, goals?.done === false);
   const mayChange = useMayChange();
-  const [isBalancing, setBalancing] = useState(false);
   const refresh = () => {
     reload();
     reloadFaults();
@@ -53,7 +52,7 @@ export function OverviewView(): JSX.Element {
       {goals !== undefined && (
         <p class="cluster-actions">
           {mayChange && (
-            <button type="button" onClick={() => setBalancing(true)}>
+            <button type="button" onClick={() => openDialog(<BalanceDialog />, refresh)}>
               <Icon name="balance" />
               Balance cluster
             </button>
@@ -61,7 +60,6 @@ export function OverviewView(): JSX.Element {
           {goals.retired.length > 0 && <span class="muted">Retired, and safe to stop: {formatBrokerIds(goals.retired)}.</span>}
         </p>
       )}
-      {isBalancing && <BalanceDialog onStarted={refresh} onClose={() => setBalancing(false)} />}
       {cluster !== undefined && <QuorumTable cluster={cluster} />}
     </>
   );

@@ -14,12 +14,6 @@ export function BrokerSettingsView(): JSX.Element {
     (signal) => (broker === '' ? readSharedSettings(signal) : readBrokerSettings(broker, signal)),
     [broker],
   );
-  const change = (name: string, value: string | null, { dryRun }: { dryRun: boolean }) => {
-    const settings = { [name]: value };
-    return broker === ''
-      ? api.updateClusterConfig({ dryRun, config: settings })
-      : api.updateBrokerConfig({ broker, dryRun, config: settings });
-  };
   const names = Object.fromEntries((list?.brokers ?? []).map(({ id }) => [id, `Broker ${id}`]));
   return (
     <>
@@ -34,7 +28,17 @@ export function BrokerSettingsView(): JSX.Element {
       </div>
       <LoadResult data={data} error={error} retry={reload} what="settings" needs="DESCRIBE_CONFIGS on the cluster" />
       {data !== undefined && (
-        <SettingsList key={broker} settings={data} owner={broker === '' ? 'all brokers' : 'broker'} change={change} onChanged={reload} />
+        <SettingsList
+          key={broker}
+          settings={data}
+          owner={broker === '' ? 'all brokers' : 'broker'}
+          read={async () => (await (broker === '' ? api.getClusterConfig() : api.getBrokerConfig({ broker }))).config}
+          check={(config) => (broker === '' ? api.checkClusterConfig({ config }) : api.checkBrokerConfig({ broker, config }))}
+          change={(config, options) =>
+            broker === '' ? api.updateClusterConfig({ config }, options) : api.updateBrokerConfig({ broker, config }, options)
+          }
+          onChanged={reload}
+        />
       )}
     </>
   );

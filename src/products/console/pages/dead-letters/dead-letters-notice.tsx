@@ -1,8 +1,8 @@
 import './dead-letters.css';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { api, useLoad } from '../../api.ts';
 import { lazy } from '../../components/lazy.tsx';
+import { openDialog } from '../../components/open-dialog.tsx';
 import { formatCount, formatCountOf } from '../../format.ts';
 import { Link, pathOf } from '../../router.tsx';
 import { useMayChange } from '../../server.ts';
@@ -53,34 +53,26 @@ export function TopicDeadLetters({ topic }: { topic: string }): JSX.Element | nu
 
 /** Says how many dead letters were not resent yet, and offers to resend them. */
 function DeadLettersNotice({ topic, hasLink }: { topic: string; hasLink: boolean }): JSX.Element | null {
-  const [isOpen, setOpen] = useState(false);
   const { data, reload } = useResendPlan(topic);
   const waiting = data === undefined ? 0 : countRemaining(data);
   const name = hasLink ? <Link to={pathOf('topics', topic)}>{topic}</Link> : 'this topic';
   if (!hasLink && waiting === 0 && !data?.resentBefore) return null;
-  const close = () => {
-    setOpen(false);
-    reload();
-  };
   return (
-    <>
-      <div class={`notice dead-letters ${waiting > 0 ? 'warning' : ''}`}>
-        {waiting > 0 ? (
-          <div>
-            <span>
-              <strong>{formatCountOf(waiting, 'dead letter')}</strong> in {name} {waiting === 1 ? 'was' : 'were'} not resent yet.
-            </span>
-            <button type="button" onClick={() => setOpen(true)}>
-              Resend dead letters
-            </button>
-          </div>
-        ) : data?.resentBefore ? (
-          <>All dead letters in {name} were resent.</>
-        ) : (
-          <>Records that fail go to {name}.</>
-        )}
-      </div>
-      {isOpen && <SendBackDialog topic={topic} onClose={close} />}
-    </>
+    <div class={`notice dead-letters ${waiting > 0 ? 'warning' : ''}`}>
+      {waiting > 0 ? (
+        <div>
+          <span>
+            <strong>{formatCountOf(waiting, 'dead letter')}</strong> in {name} {waiting === 1 ? 'was' : 'were'} not resent yet.
+          </span>
+          <button type="button" onClick={() => openDialog(<SendBackDialog topic={topic} />, reload)}>
+            Resend dead letters
+          </button>
+        </div>
+      ) : data?.resentBefore ? (
+        <>All dead letters in {name} were resent.</>
+      ) : (
+        <>Records that fail go to {name}.</>
+      )}
+    </div>
   );
 }

@@ -16,7 +16,6 @@ export interface SendBackDialogProps {
   /** Additional form fields, shown at the top of the dialog. */
   readonly children?: ComponentChildren;
   onSent?(): void;
-  onClose(): void;
 }
 
 /** Dead letters per request. The dialog shows its progress, and can stop, between two requests. */
@@ -26,7 +25,7 @@ const letters = (count: number) => formatCountOf(count, 'dead letter');
 const sum = (counts: readonly { readonly records: number }[]) => counts.reduce((total, { records }) => total + records, 0);
 
 /** Sends dead letters back to their original topics, as `topic resend` does. Shows a dry run first. */
-export function SendBackDialog({ topic, records, children, onSent, onClose }: SendBackDialogProps): JSX.Element {
+export function SendBackDialog({ topic, records, children, onSent }: SendBackDialogProps): JSX.Element {
   const [again, setAgain] = useState(false);
   const [progress, setProgress] = useState<{ resent: number; left: number }>();
   const ranges = records?.map(({ partition, offset }) => ({ partition, from: Number(offset), until: Number(offset) + 1 }));
@@ -71,7 +70,6 @@ export function SendBackDialog({ topic, records, children, onSent, onClose }: Se
       action="Resend"
       isComplete={plan !== undefined && plan.resent.length + plan.remaining.length > 0}
       submit={submit}
-      onClose={onClose}
     >
       {children}
       <ErrorNotice error={error} retry={reload} />

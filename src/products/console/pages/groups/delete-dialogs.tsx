@@ -1,28 +1,27 @@
 import type { JSX } from 'preact';
-import { api } from '../../api.ts';
-import { Dialog } from '../../components/dialog.tsx';
+import { offsetsFact, warnOfResendGroup } from '#text';
+import { api, isNotFound } from '../../api.ts';
+import { ifMatch, isGone } from '../../components/attempts.ts';
+import { Dialog, type Submit } from '../../components/dialog.tsx';
 import { notify } from '../../components/toasts.tsx';
 import { formatCountOf } from '../../format.ts';
-import { ConnectedMembers } from './connected-members.tsx';
+import { ConnectedMembers, useStoppedGroup } from './connected-members.tsx';
 import type { Group } from './types.ts';
 
-export function DeleteGroupDialog({ group, onDeleted, onClose }: { group: Group; onDeleted(): void; onClose(): void }): JSX.Element {
+export function DeleteGroupDialog({ group: opened, onDeleted }: { group: Group; onDeleted(): void }): JSX.Element {
+  const group = useStoppedGroup(opened);
   const name = group.group;
-  const submit = async () => {
-    await api.deleteGroup({ group: name });
+  const submit: Submit = async (_, attempt) => {
+    await attempt(api.deleteGroup({ group: name }, ifMatch({ offsets: offsetsFact(group.offsets) })), () =>
+      isGone(api.getGroup({ group: name })),
+    );
     notify(`Deleted group ${name}.`);
     onDeleted();
   };
   return (
-    <Dialog
-      title={`Delete group ${name}`}
-      action="Delete group"
-      isDangerous
-      isComplete={group.members.length === 0}
-      submit={submit}
-      onClose={onClose}
-    >
+    <Dialog title={`Delete group ${name}`} action="Delete group" isDangerous isComplete={group.members.length === 0} submit={submit}>
       <ConnectedMembers group={group} />
+      <ResendWarning {...group} />
       <p>
         This deletes {formatCountOf(committedIn(group.offsets), 'committed offset')}. Records are not deleted. If a consumer joins a group
         with this name again, its setting <code>auto.offset.reset</code> decides where it starts. This cannot be undone.
@@ -31,20 +30,28 @@ export function DeleteGroupDialog({ group, onDeleted, onClose }: { group: Group;
   );
 }
 
-export function DeleteOffsetsDialog({ group, topic, onClose }: { group: Group; topic: string; onClose(): void }): JSX.Element {
-  const submit = async () => {
-    await api.deleteGroupOffsets({ group: group.group, topic });
+export function DeleteOffsetsDialog({ group, topic }: { group: Group; topic: string }): JSX.Element {
+  const ofTopic = ({ offsets }: Group) => offsets.filter((each) => each.topic === topic);
+  const offsets = ofTopic(group);
+  const submit: Submit = async (_, attempt) => {
+    const isApplied = () => api.getGroup({ group: group.group }).then((now) => committedIn(ofTopic(now)) === 0, isNotFound);
+    await attempt(api.deleteGroupOffsets({ group: group.group, topic }, ifMatch({ offsets: offsetsFact(offsets) })), isApplied);
     notify(`Deleted the offsets of group ${group.group} for ${topic}.`);
   };
-  const offsets = group.offsets.filter((each) => each.topic === topic);
   return (
-    <Dialog title={`Delete offsets for ${topic}`} action="Delete offsets" isDangerous submit={submit} onClose={onClose}>
+    <Dialog title={`Delete offsets for ${topic}`} action="Delete offsets" isDangerous submit={submit}>
+      <ResendWarning {...group} />
       <p>
         This deletes {formatCountOf(committedIn(offsets), 'committed offset')} of group {group.group}. If the group reads {topic} again, the
         setting <code>auto.offset.reset</code> of its consumers decides where it starts. This cannot be undone.
       </p>
     </Dialog>
   );
+}
+
+function ResendWarning({ group }: Group): JSX.Element | null {
+  const warning = warnOfResendGroup(group);
+  return warning === undefined ? null : <p class="notice warning">{warning}.</p>;
 }
 
 function committedIn(offsets: Group['offsets']): number {

@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { api, isNotFound, useLoad } from '../../api.ts';
-import { useDialog } from '../../components/dialog.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { lazy } from '../../components/lazy.tsx';
 import { LoadResult } from '../../components/load-result.tsx';
+import { openDialog } from '../../components/open-dialog.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { Plot } from '../../components/plot/lazy-plot.ts';
 import { Tabs } from '../../components/tabs.tsx';
@@ -38,7 +38,7 @@ export function GroupPage({ group, view }: { group: string; view: string | undef
   };
   const { data, error, reload } = useLoad(load, [group], { everyMs: refreshMs });
   const mayChange = useMayChange();
-  const [change, setChange, close] = useDialog<GroupChange>(reload);
+  const change = (chosen: GroupChange) => openDialog(dialogOf(data!, chosen), reload);
   const breadcrumb = <Link to="/groups">Groups</Link>;
   if (isNotFound(error))
     return (
@@ -54,11 +54,11 @@ export function GroupPage({ group, view }: { group: string; view: string | undef
       <PageHeader title={group} breadcrumb={breadcrumb} badge={data && <StateBadge state={data.state} />}>
         {mayChange && data !== undefined && (
           <>
-            <button type="button" onClick={() => setChange({ type: 'reset' })} disabled={data.offsets.length === 0}>
+            <button type="button" onClick={() => change({ type: 'reset' })} disabled={data.offsets.length === 0}>
               <Icon name="reset" />
               Reset offsets
             </button>
-            <button type="button" class="danger" onClick={() => setChange({ type: 'delete' })}>
+            <button type="button" class="danger" onClick={() => change({ type: 'delete' })}>
               <Icon name="delete" />
               Delete group
             </button>
@@ -68,7 +68,7 @@ export function GroupPage({ group, view }: { group: string; view: string | undef
       <LoadResult data={data} error={error} retry={reload} what="group" needs="DESCRIBE on the group" />
       {data !== undefined && (
         <>
-          <LagCauses group={data} change={mayChange ? setChange : undefined} />
+          <LagCauses group={data} change={mayChange ? change : undefined} />
           {data.type === 'share' && <GroupDeadLetters group={group} />}
           <GroupFacts group={data} />
           <LagChart group={data} seen={history.current} />
@@ -82,14 +82,17 @@ export function GroupPage({ group, view }: { group: string; view: string | undef
           />
           {current === 'members' && <MembersView members={data.members} />}
           {current === 'settings' && <SettingsView group={group} type={data.type} />}
-          {current === 'offsets' && <OffsetsView group={data} history={history.current} change={mayChange ? setChange : undefined} />}
-          {change?.type === 'reset' && <ResetDialog group={data} {...(change.topic && { topic: change.topic })} onClose={close} />}
-          {change?.type === 'delete' && <DeleteGroupDialog group={data} onDeleted={() => navigate('/groups')} onClose={close} />}
-          {change?.type === 'delete offsets' && <DeleteOffsetsDialog group={data} topic={change.topic!} onClose={close} />}
+          {current === 'offsets' && <OffsetsView group={data} history={history.current} change={mayChange ? change : undefined} />}
         </>
       )}
     </>
   );
+}
+
+function dialogOf(group: Group, { type, topic }: GroupChange): JSX.Element {
+  if (type === 'reset') return <ResetDialog group={group} {...(topic && { topic })} />;
+  if (type === 'delete') return <DeleteGroupDialog group={group} onDeleted={() => navigate('/groups')} />;
+  return <DeleteOffsetsDialog group={group} topic={topic!} />;
 }
 
 /**

@@ -16,7 +16,9 @@ export function SettingsView({ group, type }: { group: string; type: string }): 
         <SettingsList
           settings={settings}
           owner="group"
-          change={(name, value, { dryRun }) => api.updateGroupConfig({ group, dryRun, config: { [name]: value } })}
+          read={async () => (await api.getGroupConfig({ group })).config}
+          check={(config) => api.checkGroupConfig({ group, config })}
+          change={(config, options) => api.updateGroupConfig({ group, config }, options)}
           onChanged={reload}
         />
       )}

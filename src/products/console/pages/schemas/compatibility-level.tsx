@@ -1,8 +1,10 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useLoad } from '../../api.ts';
-import { Dialog } from '../../components/dialog.tsx';
+import { ifMatch } from '../../components/attempts.ts';
+import { Dialog, type Submit } from '../../components/dialog.tsx';
 import { SelectField } from '../../components/field.tsx';
+import { openDialog } from '../../components/open-dialog.tsx';
 import { notify } from '../../components/toasts.tsx';
 import { registry } from '../../registry.ts';
 
@@ -18,7 +20,6 @@ const meanings: Readonly<Record<string, string>> = {
 
 /** The compatibility level of a subject, or the default of the registry, with a button to change it. */
 export function CompatibilityLevel({ subject, mayChange }: { subject: string | undefined; mayChange: boolean }): JSX.Element {
-  const [isOpen, setOpen] = useState(false);
   const { data, error, reload } = useLoad(
     (signal) => Promise.all([registry.getLevel(subject, false, signal), registry.getLevel(subject, true, signal)]),
     [subject],
@@ -30,11 +31,15 @@ export function CompatibilityLevel({ subject, mayChange }: { subject: string | u
       <span title={meanings[level]}>{level}</span>
       {subject !== undefined && own === undefined && <span class="muted"> (default)</span>}
       {mayChange && (
-        <button type="button" class="plain" aria-label="Change compatibility" onClick={() => setOpen(true)}>
+        <button
+          type="button"
+          class="plain"
+          aria-label="Change compatibility"
+          onClick={() => openDialog(<LevelDialog subject={subject} own={own ?? ''} />, reload)}
+        >
           Change
         </button>
       )}
-      {isOpen && <LevelDialog subject={subject} own={own ?? ''} onChanged={reload} onClose={() => setOpen(false)} />}
     </>
   );
 }
@@ -43,21 +48,20 @@ interface LevelDialogProps {
   readonly subject: string | undefined;
   /** The subject's own compatibility level. Empty if the subject uses the default level. */
   readonly own: string;
-  onChanged(): void;
-  onClose(): void;
 }
 
-function LevelDialog({ subject, own, onChanged, onClose }: LevelDialogProps): JSX.Element {
+function LevelDialog({ subject, own }: LevelDialogProps): JSX.Element {
   const [level, setLevel] = useState(own);
   // Load the subject's config, to find the other fields that a reset of the compatibility level would remove. The API can only delete a
   // subject's whole config.
   const { data: config } = useLoad(async (signal) => (subject === undefined ? {} : registry.getConfig(subject, signal)), [subject]);
   const others = Object.keys(config ?? {}).filter((name) => name !== 'compatibilityLevel');
   const losesOthers = level === '' && own !== '' && others.length > 0;
-  const submit = async () => {
-    await (level === '' ? registry.deleteConfig(subject!) : registry.setLevel(subject, level));
+  const submit: Submit = async (signal, attempt) => {
+    const shown = ifMatch({ compatibility: own });
+    const request = level === '' ? registry.deleteConfig(subject!, shown) : registry.setLevel(subject, level, shown);
+    await attempt(request, async () => ((await registry.getLevel(subject, false, signal)) ?? '') === level);
     notify(`Changed the compatibility to ${level || 'the default'}.`);
-    onChanged();
   };
   return (
     <Dialog
@@ -66,7 +70,6 @@ function LevelDialog({ subject, own, onChanged, onClose }: LevelDialogProps): JS
       isDangerous={level === 'NONE' || losesOthers}
       isComplete={level !== own && config !== undefined}
       submit={submit}
-      onClose={onClose}
     >
       <SelectField
         label="Level"

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useMemo } from 'preact/hooks';
 import { useLoad } from '../../api.ts';
 import { Choice } from '../../components/choice.tsx';
 import { CommandList } from '../../components/command-list.tsx';
@@ -9,6 +9,7 @@ import { LazyTable } from '../../components/lazy-table/lazy-table.tsx';
 import { rowsOf } from '../../components/lazy-table/use-lazy-rows.ts';
 import { LoadResult, NoneYet } from '../../components/load-result.tsx';
 import { LongName } from '../../components/long-name.tsx';
+import { openDialog } from '../../components/open-dialog.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { SearchField } from '../../components/search-field.tsx';
 import { baseUrl } from '../../connection/base-url.ts';
@@ -27,7 +28,6 @@ const restMs = 100;
 export function SubjectList(): JSX.Element {
   const [search, setSearch] = useParameter('search');
   const [deleted, setDeleted] = useParameter('deleted');
-  const [isEditing, setEditing] = useState(false);
   const status = useRegistryStatus();
   const { data, error, reload } = useLoad((signal) => loadSubjects(deleted !== '', signal), [deleted], { everyMs: refreshMs });
   const names = useMemo(() => data?.names.filter((name) => name.toLowerCase().includes(search.trim().toLowerCase())) ?? [], [data, search]);
@@ -38,7 +38,7 @@ export function SubjectList(): JSX.Element {
     <>
       <PageHeader title="Schemas" badge={status.isExternal && <span class="badge">External registry</span>}>
         {status.mayRegister && (
-          <button type="button" class="primary" onClick={() => setEditing(true)}>
+          <button type="button" class="primary" onClick={() => openDialog(<SchemaEditor />, reload)}>
             <Icon name="add" />
             New subject
           </button>
@@ -94,7 +94,6 @@ export function SubjectList(): JSX.Element {
           ]}
         />
       )}
-      {isEditing && <SchemaEditor onSaved={reload} onClose={() => setEditing(false)} />}
     </>
   );
 }

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { useLoad } from '../../api.ts';
 import { Icon } from '../../components/icon.tsx';
 import { LoadResult } from '../../components/load-result.tsx';
+import { openDialog } from '../../components/open-dialog.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { Tabs } from '../../components/tabs.tsx';
 import { TopicField } from '../../components/topic-field.tsx';
@@ -32,8 +33,6 @@ const refreshMs = 10_000;
 export function SubjectPage({ subject, view }: { subject: string; view: string | undefined }): JSX.Element {
   const current = views.find(({ name }) => name === view) ?? views[0]!;
   const [chosen, choose] = useParameter('version');
-  const [dialog, setDialog] = useState<'edit' | 'send' | 'delete'>();
-  const close = () => setDialog(undefined);
   const status = useRegistryStatus(subject);
   const mayChange = useMayChange();
   const { data: versions, error, reload } = useLoad((signal) => loadVersions(subject, signal), [subject], { everyMs: refreshMs });
@@ -42,6 +41,7 @@ export function SubjectPage({ subject, view }: { subject: string; view: string |
   const loaded = useLoad(async (signal) => (exists ? registry.getVersion(subject, number, signal) : undefined), [subject, number, exists]);
   const version = loaded.data;
   const isDeleted = version !== undefined && versions?.active.includes(version.version) === false;
+  const leave = (isWhole: boolean) => navigate(isWhole ? '/schemas' : pathOf('schemas', subject));
   return (
     <>
       <PageHeader
@@ -50,19 +50,27 @@ export function SubjectPage({ subject, view }: { subject: string; view: string |
         badge={versions?.active.length === 0 && versions.all.length > 0 && <span class="badge warning">Deleted</span>}
       >
         {mayChange && version !== undefined && !isDeleted && (
-          <button type="button" onClick={() => setDialog('send')}>
+          <button type="button" onClick={() => openDialog(<SendDialog version={version} />)}>
             <Icon name="send" />
             Send record
           </button>
         )}
         {status.mayRegister && (version !== undefined || versions?.all.length === 0) && (
-          <button type="button" class="primary" onClick={() => setDialog('edit')}>
+          <button
+            type="button"
+            class="primary"
+            onClick={() => openDialog(<SchemaEditor subject={subject} base={version} latest={versions?.active.at(-1)} />, reload)}
+          >
             <Icon name="add" />
             {version === undefined ? 'Add schema' : 'New version'}
           </button>
         )}
         {status.mayDelete && version !== undefined && (
-          <button type="button" class="danger" onClick={() => setDialog('delete')}>
+          <button
+            type="button"
+            class="danger"
+            onClick={() => openDialog(<DeleteDialog version={version} versions={versions!} onDeleted={leave} />, reload)}
+          >
             <Icon name="delete" />
             Delete
           </button>
@@ -118,31 +126,18 @@ export function SubjectPage({ subject, view }: { subject: string; view: string |
             }))}
           />
           <current.View key={version.version} version={version} versions={versions} />
-          {dialog === 'send' && <SendDialog version={version} onClose={close} />}
-          {dialog === 'delete' && (
-            <DeleteDialog
-              version={version}
-              versions={versions}
-              onDeleted={(isWhole) => {
-                navigate(isWhole ? '/schemas' : pathOf('schemas', subject));
-                reload();
-              }}
-              onClose={close}
-            />
-          )}
         </>
       )}
-      {dialog === 'edit' && <SchemaEditor subject={subject} base={version} onSaved={reload} onClose={close} />}
     </>
   );
 }
 
 /** Writes a record that is encoded with the schema of this version. The default topic is the topic that the subject is named after. */
-function SendDialog({ version, onClose }: { version: VersionName; onClose(): void }): JSX.Element {
+function SendDialog({ version }: { version: VersionName }): JSX.Element {
   const named = topicOfSubject(version.subject);
   const [topic, setTopic] = useState(named?.topic ?? '');
   return (
-    <SchemaRecordDialog topic={topic} versions={{ [named?.part ?? 'value']: version }} onClose={onClose}>
+    <SchemaRecordDialog topic={topic} versions={{ [named?.part ?? 'value']: version }}>
       <TopicField value={topic} onChange={setTopic} />
     </SchemaRecordDialog>
   );

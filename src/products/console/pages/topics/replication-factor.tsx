@@ -5,15 +5,15 @@ import { TextField } from '../../components/field.tsx';
 import { GoalProgress } from '../../components/goals/goal-progress.tsx';
 import { PlanDialog } from '../../components/goals/plan-dialog.tsx';
 import { useGoals } from '../../components/goals/use-goals.ts';
+import { openDialog } from '../../components/open-dialog.tsx';
 import { useMayChange } from '../../server.ts';
-import type { TopicViewProps } from './types.ts';
+import type { Topic, TopicViewProps } from './types.ts';
 
 /**
  * Shows and changes the replication factor of a topic. It is not a topic setting in Kafka, so a change is sent to the controller as a goal.
  */
 export function ReplicationFactor({ topic, onChanged }: TopicViewProps): JSX.Element | null {
   const mayChange = useMayChange();
-  const [isOpen, setOpen] = useState(false);
   // `goals` stays undefined if the server is a gateway, or if the user lacks DESCRIBE on the cluster. The replication factor then cannot be
   // changed.
   const { data: goals, reload } = useGoals();
@@ -31,25 +31,22 @@ export function ReplicationFactor({ topic, onChanged }: TopicViewProps): JSX.Ele
           Replication factor: <strong>{data.replicationFactor}</strong>
         </span>
         {mayChange && goals !== undefined && (
-          <button type="button" class="plain" aria-label="Change the replication factor" onClick={() => setOpen(true)}>
+          <button
+            type="button"
+            class="plain"
+            aria-label="Change the replication factor"
+            onClick={() => openDialog(<ReplicasDialog topic={data} />, refresh)}
+          >
             Change
           </button>
         )}
       </p>
       {goals !== undefined && target !== undefined && <GoalProgress goals={goals} onChanged={refresh} />}
-      {isOpen && <ReplicasDialog topic={topic} current={data.replicationFactor} onStarted={refresh} onClose={() => setOpen(false)} />}
     </>
   );
 }
 
-interface ReplicasDialogProps {
-  readonly topic: string;
-  readonly current: number;
-  onStarted(): void;
-  onClose(): void;
-}
-
-function ReplicasDialog({ topic, current, ...callbacks }: ReplicasDialogProps): JSX.Element {
+function ReplicasDialog({ topic: { name: topic, id, replicationFactor: current } }: { topic: Topic }): JSX.Element {
   const [text, setText] = useState(String(current));
   const replicas = Number(text);
   const isValid = Number.isInteger(replicas) && replicas > 0;
@@ -58,9 +55,13 @@ function ReplicasDialog({ topic, current, ...callbacks }: ReplicasDialogProps): 
       title={`Change the replication factor of ${topic}`}
       action="Change"
       goal={isValid ? text : undefined}
-      send={(options, _, signal) => api.changeReplicationFactor({ topic, replicationFactor: replicas, ...options }, signal && { signal })}
+      send={(options, _, request) => api.changeReplicationFactor({ topic, replicationFactor: replicas, ...options }, request)}
       fewerReplicas={() => (replicas < current ? [{ topic, from: current, to: replicas }] : [])}
-      {...callbacks}
+      facts={() => ({ id, replicationFactor: current })}
+      isApplied={async () => {
+        const goal = (await api.getGoals()).replicationFactors.find((each) => each.topic === topic);
+        return (goal ?? (await api.getTopic({ topic }))).replicationFactor === replicas;
+      }}
     >
       <TextField
         label="Replication factor"

@@ -1,7 +1,8 @@
+import { openDialog } from '../../components/open-dialog.tsx';
 import type { Topic } from './types.ts';
 import './topics.css';
 import type { JSX } from 'preact';
-import { useRef } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import { formatBytes } from '#text';
 import { api, useLoad } from '../../api.ts';
 import { Icon } from '../../components/icon.tsx';
@@ -36,6 +37,13 @@ export function TopicList(): JSX.Element {
   const [problems, setProblems] = useParameter('problems');
   const [create, setCreate] = useParameter('create');
   const mayChange = useMayChange();
+  const openCreate = () => openDialog(<CreateTopic onCreated={(name) => navigate(pathOf('topics', name))} />);
+  useEffect(() => {
+    if (create === '' || !mayChange) return;
+    // Remove the parameter, so that Back does not open the dialog again.
+    setCreate('');
+    openCreate();
+  }, [create, mayChange]);
   const [sort, setSort] = useParameter('sort', 'name');
   const rates = useRef(new Rates()).current;
   const recentRateOf = useRecentRates();
@@ -53,13 +61,12 @@ export function TopicList(): JSX.Element {
     <>
       <PageHeader title="Topics">
         {mayChange && (
-          <button type="button" class="primary" onClick={() => setCreate('true')}>
+          <button type="button" class="primary" onClick={openCreate}>
             <Icon name="add" />
             Create topic
           </button>
         )}
       </PageHeader>
-      {mayChange && create !== '' && <CreateTopic onCreated={(name) => navigate(pathOf('topics', name))} onClose={() => setCreate('')} />}
       <ProblemNotice isShown={problems === ''} show={() => setProblems('true')} />
       <div class="toolbar">
         <SearchField things="topics" value={search} onChange={setSearch} />

@@ -2,7 +2,8 @@ import './transactions.css';
 import type { JSX } from 'preact';
 import { api, useLoad } from '../../api.ts';
 import { type Column, DataTable } from '../../components/data-table.tsx';
-import { Dialog, useDialog } from '../../components/dialog.tsx';
+import { Dialog, type Submit } from '../../components/dialog.tsx';
+import { openDialog } from '../../components/open-dialog.tsx';
 import { notify } from '../../components/toasts.tsx';
 import { formatCount, formatCountOf } from '../../format.ts';
 import { Link, pathOf } from '../../router.tsx';
@@ -37,12 +38,16 @@ export function HangingTransactions(): JSX.Element {
   const { data, error, reload } = useLoad((signal) => api.findHangingTransactions({}, { signal }), [], { everyMs: refreshMs });
   const { hanging = [], unchecked = [] } = data ?? {};
   const mayChange = useMayChange();
-  const [chosen, choose, close] = useDialog<Hanging>(reload);
   const action: Column<Hanging> = {
     title: 'Action',
     isTitleHidden: true,
     render: (each) => (
-      <button type="button" class="danger" aria-label={`Abort the transaction at ${placeOf(each)}`} onClick={() => choose(each)}>
+      <button
+        type="button"
+        class="danger"
+        aria-label={`Abort the transaction at ${placeOf(each)}`}
+        onClick={() => openDialog(<AbortHangingDialog hanging={each} />, reload)}
+      >
         Abort
       </button>
     ),
@@ -65,19 +70,21 @@ export function HangingTransactions(): JSX.Element {
           <DataTable label="Hanging transactions" rows={hanging} keyOf={placeOf} columns={mayChange ? [...columns, action] : columns} />
         </div>
       )}
-      {chosen !== undefined && <AbortHangingDialog hanging={chosen} onClose={close} />}
     </>
   );
 }
 
-function AbortHangingDialog({ hanging, onClose }: { hanging: Hanging; onClose(): void }): JSX.Element {
+function AbortHangingDialog({ hanging }: { hanging: Hanging }): JSX.Element {
   const { topic, partition, startOffset, transactionalId, fencesProducer } = hanging;
-  const submit = async () => {
-    await api.abortHangingTransaction({ topic, partition, startOffset });
+  const submit: Submit = async (_, attempt) => {
+    await attempt(api.abortHangingTransaction({ topic, partition, startOffset }), async () => {
+      const now = await api.findHangingTransactions({ topic });
+      return now.unchecked.length === 0 && now.hanging.every((each) => placeOf(each) !== placeOf(hanging));
+    });
     notify(`Aborted the transaction at ${placeOf(hanging)}.`);
   };
   return (
-    <Dialog title="Abort the hanging transaction" action="Abort transaction" isDangerous submit={submit} onClose={onClose}>
+    <Dialog title="Abort the hanging transaction" action="Abort transaction" isDangerous submit={submit}>
       <p>
         This aborts the transaction at {placeOf(hanging)}. Consumers with read_committed skip its records, and continue. This cannot be
         undone.

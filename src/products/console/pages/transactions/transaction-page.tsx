@@ -1,9 +1,11 @@
 import type { JSX } from 'preact';
 import { api, isNotFound, useLoad } from '../../api.ts';
+import { ifMatch } from '../../components/attempts.ts';
 import { type Column, DataTable } from '../../components/data-table.tsx';
-import { Dialog, useDialog } from '../../components/dialog.tsx';
+import { Dialog, type Submit } from '../../components/dialog.tsx';
 import { FactList } from '../../components/fact-list.tsx';
 import { LoadResult } from '../../components/load-result.tsx';
+import { openDialog } from '../../components/open-dialog.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { notify } from '../../components/toasts.tsx';
 import { formatCount } from '../../format.ts';
@@ -39,7 +41,6 @@ export function TransactionPage({ transactionalId }: { transactionalId: string }
   const load = (signal: AbortSignal) => api.getTransaction({ transactionalId }, { signal });
   const { data, error, reload } = useLoad(load, [transactionalId], { everyMs: refreshMs });
   const mayChange = useMayChange();
-  const [isAborting, setAborting, close] = useDialog<true>(reload);
   const breadcrumb = <Link to="/transactions">Transactions</Link>;
   if (isNotFound(error))
     return (
@@ -52,7 +53,7 @@ export function TransactionPage({ transactionalId }: { transactionalId: string }
     <>
       <PageHeader title={transactionalId} breadcrumb={breadcrumb} badge={data && <StateBadge {...data} />}>
         {mayChange && data?.state === 'Ongoing' && (
-          <button type="button" class="danger" onClick={() => setAborting(true)}>
+          <button type="button" class="danger" onClick={() => openDialog(<AbortDialog {...data} />, reload)}>
             Abort
           </button>
         )}
@@ -63,7 +64,6 @@ export function TransactionPage({ transactionalId }: { transactionalId: string }
       {data?.open && (
         <DataTable label="Partitions" rows={data.partitions} keyOf={({ topic, partition }) => `${topic}-${partition}`} columns={columns} />
       )}
-      {isAborting && <AbortDialog transactionalId={transactionalId} onClose={close} />}
     </>
   );
 }
@@ -80,13 +80,18 @@ function Facts({ state, ageMs, timeoutMs, producerId, producerEpoch, coordinator
   return <FactList facts={facts} />;
 }
 
-function AbortDialog({ transactionalId, onClose }: { transactionalId: string; onClose(): void }): JSX.Element {
-  const submit = async () => {
-    await api.abortTransaction({ transactionalId });
-    notify(`Aborted the transaction of ${transactionalId}.`);
+function AbortDialog({ transactionalId, producerId, producerEpoch, startedAt }: Transaction): JSX.Element {
+  const submit: Submit = async (_, attempt) => {
+    const hasEnded = () => api.getTransaction({ transactionalId }).then((now) => now.state !== 'Ongoing' || now.startedAt !== startedAt);
+    const aborted = await attempt(api.abortTransaction({ transactionalId }, ifMatch({ producerId, producerEpoch, startedAt })), hasEnded);
+    notify(
+      aborted
+        ? `Aborted the transaction of ${transactionalId}.`
+        : `The transaction of ${transactionalId} has ended. The response that says how was lost.`,
+    );
   };
   return (
-    <Dialog title={`Abort the transaction of ${transactionalId}`} action="Abort transaction" isDangerous submit={submit} onClose={onClose}>
+    <Dialog title={`Abort the transaction of ${transactionalId}`} action="Abort transaction" isDangerous submit={submit}>
       <p>Consumers with read_committed skip its records in all partitions, and continue. This cannot be undone.</p>
       <p>The producer is fenced: its next request fails, and the application must create a new producer.</p>
     </Dialog>

@@ -2,9 +2,10 @@ import type { JSX } from 'preact';
 import type { Acl } from '#http/client/index.ts';
 import { api, useLoad } from '../../../api.ts';
 import { DataTable } from '../../../components/data-table.tsx';
-import { Dialog, useDialog } from '../../../components/dialog.tsx';
+import { Dialog, type Submit } from '../../../components/dialog.tsx';
 import { Icon } from '../../../components/icon.tsx';
 import { hasCode, LoadResult } from '../../../components/load-result.tsx';
+import { openDialog } from '../../../components/open-dialog.tsx';
 import { Select } from '../../../components/select.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { formatCountOf } from '../../../format.ts';
@@ -21,7 +22,6 @@ export function AclsView(): JSX.Element {
   const [name, setName] = useParameter('name');
   const query = by === 'cluster' ? { cluster: true } : by === '' || name === '' ? {} : { [by]: name };
   const { data, error, reload } = useLoad((signal) => api.listAcls(query, { signal }), [by, name]);
-  const [dialog, setDialog, close] = useDialog<'new' | Acl>(reload);
   const mayChange = useMayChange();
   if (hasCode(error, 'SECURITY_DISABLED')) return <p class="empty">Without an authorizer, the cluster has no ACLs.</p>;
   if (data === undefined) return <LoadResult error={error} what="ACLs" needs="DESCRIBE on the cluster" retry={reload} />;
@@ -42,7 +42,7 @@ export function AclsView(): JSX.Element {
           {formatCountOf(data.acls.length, 'ACL')}
         </span>
         {mayChange && (
-          <button type="button" class="primary" onClick={() => setDialog('new')}>
+          <button type="button" class="primary" onClick={() => openDialog(<NewAclDialog user={by === 'user' ? name : ''} />, reload)}>
             <Icon name="add" />
             Create ACL
           </button>
@@ -53,10 +53,8 @@ export function AclsView(): JSX.Element {
           {by === '' ? 'No ACLs yet. Until an ACL grants access, only super users can use the cluster.' : 'No ACL matches.'}
         </p>
       ) : (
-        <AclTable acls={data.acls} remove={mayChange ? setDialog : undefined} />
+        <AclTable acls={data.acls} remove={mayChange ? (acl) => openDialog(<DeleteAclDialog acl={acl} />, reload) : undefined} />
       )}
-      {dialog === 'new' && <NewAclDialog user={by === 'user' ? name : ''} onClose={close} />}
-      {typeof dialog === 'object' && <DeleteAclDialog acl={dialog} onClose={close} />}
     </>
   );
 }
@@ -97,14 +95,17 @@ function AclTable({ acls, remove }: { acls: readonly Acl[]; remove: ((acl: Acl) 
   );
 }
 
-function DeleteAclDialog({ acl, onClose }: { acl: Acl; onClose(): void }): JSX.Element {
-  const submit = async () => {
-    await api.deleteAcls(toSelection(acl));
+function DeleteAclDialog({ acl }: { acl: Acl }): JSX.Element {
+  const submit: Submit = async (_, attempt) => {
+    const request = api
+      .deleteAcls(toSelection(acl))
+      .then(({ acls }) => acls.length > 0 || Promise.reject(new Error('This ACL no longer exists.')));
+    await attempt(request, async () => (await api.deleteAcls({ ...toSelection(acl), dryRun: true })).acls.length === 0);
     notify('Deleted the ACL.');
   };
   const isAllowed = acl.permission === 'allow';
   return (
-    <Dialog title="Delete ACL" action="Delete ACL" isDangerous submit={submit} onClose={onClose}>
+    <Dialog title="Delete ACL" action="Delete ACL" isDangerous submit={submit}>
       <p>This deletes the ACL: {describeAcl(acl)}</p>
       <p>
         {isAllowed

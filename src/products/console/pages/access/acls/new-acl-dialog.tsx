@@ -11,7 +11,7 @@ import { describeAcl, operationsOf, resourceTypes } from './acl-words.ts';
 const patternHint = 'Add * at the end to match all names with this prefix.';
 
 /** Creates ACLs, and says in words what they allow. */
-export function NewAclDialog({ user = '', onClose }: { user?: string; onClose(): void }): JSX.Element {
+export function NewAclDialog({ user = '' }: { user?: string }): JSX.Element {
   const [form, update] = useState<AclForm>({ ...emptyForm, user });
   const set = (name: keyof AclForm) => (value: string) => update((previous) => ({ ...previous, [name]: value }));
   const acls = toAcls(form);
@@ -20,7 +20,7 @@ export function NewAclDialog({ user = '', onClose }: { user?: string; onClose():
     notify(`Created ${formatCountOf(acls.length, 'ACL')}.`);
   };
   return (
-    <Dialog title="Create ACL" action="Create" isComplete={acls.length > 0} submit={submit} onClose={onClose}>
+    <Dialog title="Create ACL" action="Create" isComplete={acls.length > 0} submit={submit}>
       <TextField label="User" value={form.user} onChange={set('user')} autocomplete="off" autofocus hint="* for everyone" />
       <SelectField label="Purpose" value={form.role} options={roles} onChange={set('role')} />
       {form.role === 'other' ? (

@@ -2,7 +2,8 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { explainSetting, parseSetting, settingExamples } from '#text';
 import { api } from '../../../api.ts';
-import { Dialog } from '../../../components/dialog.tsx';
+import { type Attempt, ifMatch, onlyCreate } from '../../../components/attempts.ts';
+import { Dialog, type Submit } from '../../../components/dialog.tsx';
 import { SelectField, TextField } from '../../../components/field.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { describeClients, formatQuota, type QuotaClients, quotaKinds } from './quota-names.ts';
@@ -23,7 +24,7 @@ const scopes = {
 const labels = { user: 'User', 'client-id': 'Client id', ip: 'IP address' } as const;
 
 /** Sets the quotas of some clients. @param quota the quota to edit; missing for a new quota */
-export function QuotaDialog({ quota, onClose }: { quota?: Quota; onClose(): void }): JSX.Element {
+export function QuotaDialog({ quota }: { quota?: Quota }): JSX.Element {
   const [scope, setScope] = useState('user');
   const [names, setNames] = useState<Readonly<Record<string, string>>>({});
   const [values, setValues] = useState<Readonly<Record<string, string>>>(() =>
@@ -38,8 +39,8 @@ export function QuotaDialog({ quota, onClose }: { quota?: Quota; onClose(): void
     if (value !== '') changes[name] = value;
     else if (quota?.quotas[name] !== undefined) changes[name] = null;
   }
-  const submit = async () => {
-    await api.updateQuotas({ clients: { ...clients }, quotas: changes });
+  const submit: Submit = async (_, attempt) => {
+    await updateQuotas(clients, quota?.quotas, changes, attempt);
     notify(`Changed quotas: ${describeClients(clients)}.`);
   };
   return (
@@ -48,7 +49,6 @@ export function QuotaDialog({ quota, onClose }: { quota?: Quota; onClose(): void
       action="Set quota"
       isComplete={Object.keys(changes).length > 0}
       submit={submit}
-      onClose={onClose}
     >
       {quota === undefined && (
         <>
@@ -86,13 +86,13 @@ export function QuotaDialog({ quota, onClose }: { quota?: Quota; onClose(): void
   );
 }
 
-export function DeleteQuotaDialog({ quota: { clients, quotas }, onClose }: { quota: Quota; onClose(): void }): JSX.Element {
-  const submit = async () => {
-    await api.updateQuotas({ clients: { ...clients }, quotas: Object.fromEntries(Object.keys(quotas).map((name) => [name, null])) });
+export function DeleteQuotaDialog({ quota: { clients, quotas } }: { quota: Quota }): JSX.Element {
+  const submit: Submit = async (_, attempt) => {
+    await updateQuotas(clients, quotas, Object.fromEntries(Object.keys(quotas).map((name) => [name, null])), attempt);
     notify(`Deleted quotas: ${describeClients(clients)}.`);
   };
   return (
-    <Dialog title="Delete quotas" action="Delete quotas" isDangerous submit={submit} onClose={onClose}>
+    <Dialog title="Delete quotas" action="Delete quotas" isDangerous submit={submit}>
       <p>{describeClients(clients)}: these limits end immediately. A more general quota may then apply.</p>
       <ul>
         {Object.entries(quotas).map(([name, value]) => (
@@ -101,4 +101,20 @@ export function DeleteQuotaDialog({ quota: { clients, quotas }, onClose }: { quo
       </ul>
     </Dialog>
   );
+}
+
+/** @param shown the quotas that the user has seen; undefined if the clients had none */
+function updateQuotas(
+  clients: QuotaClients,
+  shown: Quota['quotas'] | undefined,
+  changes: Record<string, string | null>,
+  attempt: Attempt,
+): Promise<unknown> {
+  const facts = Object.fromEntries(Object.keys(changes).map((name) => [name, shown?.[name] ?? null]));
+  return attempt(api.updateQuotas({ clients: { ...clients }, quotas: changes }, shown ? ifMatch(facts) : onlyCreate), async () => {
+    const now = (await api.listQuotas()).quotas.find((each) => describeClients(each.clients) === describeClients(clients));
+    return Object.entries(changes).every(
+      ([name, text]) => now?.quotas[name] === (text === null ? undefined : Number(parseSetting(name, text).value)),
+    );
+  });
 }

@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
 import { api, useLoad } from '../../../api.ts';
 import { DataTable } from '../../../components/data-table.tsx';
-import { useDialog } from '../../../components/dialog.tsx';
 import { Icon } from '../../../components/icon.tsx';
 import { LoadResult } from '../../../components/load-result.tsx';
+import { openDialog } from '../../../components/open-dialog.tsx';
 import { useMayChange } from '../../../server.ts';
 import { DeleteQuotaDialog, type Quota, QuotaDialog } from './quota-dialogs.tsx';
 import { describeClients, formatQuota } from './quota-names.ts';
@@ -16,14 +16,15 @@ interface Change {
 
 export function QuotasView(): JSX.Element {
   const { data, error, reload } = useLoad((signal) => api.listQuotas({}, { signal }), []);
-  const [change, setChange, close] = useDialog<Change>(reload);
+  const change = ({ type, quota }: Change) =>
+    openDialog(type === 'delete' ? <DeleteQuotaDialog quota={quota!} /> : <QuotaDialog {...(quota && { quota })} />, reload);
   const mayChange = useMayChange();
   if (data === undefined) return <LoadResult error={error} what="quotas" needs="DESCRIBE_CONFIGS on the cluster" retry={reload} />;
   return (
     <>
       {mayChange && (
         <div class="toolbar access-toolbar">
-          <button type="button" class="primary" onClick={() => setChange({ type: 'set' })}>
+          <button type="button" class="primary" onClick={() => change({ type: 'set' })}>
             <Icon name="add" />
             Set quota
           </button>
@@ -42,12 +43,10 @@ export function QuotasView(): JSX.Element {
               title: 'Limits',
               render: ({ quotas }) => Object.entries(quotas).map(([name, value]) => <div key={name}>{formatQuota(name, value)}</div>),
             },
-            { title: 'Actions', render: (quota) => mayChange && <QuotaActions quota={quota} change={setChange} /> },
+            { title: 'Actions', render: (quota) => mayChange && <QuotaActions quota={quota} change={change} /> },
           ]}
         />
       )}
-      {change?.type === 'set' && <QuotaDialog {...(change.quota && { quota: change.quota })} onClose={close} />}
-      {change?.type === 'delete' && <DeleteQuotaDialog quota={change.quota!} onClose={close} />}
     </>
   );
 }

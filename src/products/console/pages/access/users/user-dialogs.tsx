@@ -1,18 +1,20 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { api } from '../../../api.ts';
-import { Dialog } from '../../../components/dialog.tsx';
+import { ifMatch, onlyCreate } from '../../../components/attempts.ts';
+import { Dialog, type Submit } from '../../../components/dialog.tsx';
 import { TextField } from '../../../components/field.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { EncryptionWarning } from '../../../login/encryption-warning.tsx';
 
-/** Adds a user, or changes the password of an existing user. @param user missing for a new user */
-export function PasswordDialog({ user, onClose }: { user?: string; onClose(): void }): JSX.Element {
+/** Adds a user, or changes the password of an existing user. @param users the names that are taken */
+export function PasswordDialog({ user, users = [] }: { user?: string; users?: readonly string[] }): JSX.Element {
   const [name, setName] = useState(user ?? '');
   const [password, setPassword] = useState('');
-  const submit = async () => {
-    const { created } = await api.setUser({ user: name, password });
-    notify(created ? `Added user ${name}.` : `Changed the password of ${name}.`);
+  const submit: Submit = async (_, attempt) => {
+    const isAdded = async () => user === undefined && !users.includes(name) && (await exists(name));
+    await attempt(api.setUser({ user: name, password }, user === undefined ? onlyCreate : ifMatch('*')), isAdded);
+    notify(user === undefined ? `Added user ${name}.` : `Changed the password of ${name}.`);
   };
   return (
     <Dialog
@@ -20,7 +22,6 @@ export function PasswordDialog({ user, onClose }: { user?: string; onClose(): vo
       action={user === undefined ? 'Add user' : 'Change password'}
       isComplete={name !== '' && password !== ''}
       submit={submit}
-      onClose={onClose}
     >
       <EncryptionWarning />
       {user === undefined ? (
@@ -30,7 +31,7 @@ export function PasswordDialog({ user, onClose }: { user?: string; onClose(): vo
           onChange={setName}
           autocomplete="off"
           autofocus
-          hint="A new user has no access until an ACL grants it. If the user exists, this changes the password."
+          hint="A new user has no access until an ACL grants it."
         />
       ) : (
         <p>Connections that use the old password are closed immediately.</p>
@@ -48,17 +49,21 @@ export function PasswordDialog({ user, onClose }: { user?: string; onClose(): vo
   );
 }
 
-export function DeleteUserDialog({ user, onClose }: { user: string; onClose(): void }): JSX.Element {
-  const submit = async () => {
-    await api.deleteUser({ user });
+export function DeleteUserDialog({ user }: { user: string }): JSX.Element {
+  const submit: Submit = async (_, attempt) => {
+    await attempt(api.deleteUser({ user }), async () => !(await exists(user)));
     notify(`Deleted user ${user}.`);
   };
   return (
-    <Dialog title={`Delete user ${user}`} action="Delete user" isDangerous submit={submit} onClose={onClose}>
+    <Dialog title={`Delete user ${user}`} action="Delete user" isDangerous submit={submit}>
       <p>
         {user} can no longer log in, and all connections of this user are closed immediately. The ACLs and quotas of {user} remain. They
         apply again if a user with this name is added. The password cannot be restored.
       </p>
     </Dialog>
   );
+}
+
+async function exists(name: string): Promise<boolean> {
+  return (await api.listUsers()).users.some(({ user }) => user === name);
 }

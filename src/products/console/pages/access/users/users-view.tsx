@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
 import { api, useLoad } from '../../../api.ts';
 import { DataTable } from '../../../components/data-table.tsx';
-import { useDialog } from '../../../components/dialog.tsx';
 import { Icon } from '../../../components/icon.tsx';
 import { LoadResult } from '../../../components/load-result.tsx';
+import { openDialog } from '../../../components/open-dialog.tsx';
 import { SearchField } from '../../../components/search-field.tsx';
 import { formatCountOf } from '../../../format.ts';
 import { Link, useParameter } from '../../../router.tsx';
@@ -22,9 +22,17 @@ interface Change {
 export function UsersView(): JSX.Element {
   const { data, error, reload } = useLoad((signal) => api.listUsers({}, { signal }), []);
   const [search, setSearch] = useParameter('search');
-  const [change, setChange, close] = useDialog<Change>(reload);
   const mayChange = useMayChange();
   if (data === undefined) return <LoadResult error={error} what="users" needs="DESCRIBE on the cluster" retry={reload} />;
+  const change = ({ type, user }: Change) =>
+    openDialog(
+      type === 'delete' ? (
+        <DeleteUserDialog user={user!} />
+      ) : (
+        <PasswordDialog {...(user && { user })} users={data.users.map((each) => each.user)} />
+      ),
+      reload,
+    );
   const users = data.users.filter(({ user }) => user.toLowerCase().includes(search.toLowerCase()));
   return (
     <>
@@ -34,7 +42,7 @@ export function UsersView(): JSX.Element {
           {formatCountOf(users.length, 'user')}
         </span>
         {mayChange && (
-          <button type="button" class="primary" onClick={() => setChange({ type: 'password' })}>
+          <button type="button" class="primary" onClick={() => change({ type: 'password' })}>
             <Icon name="add" />
             Add user
           </button>
@@ -54,12 +62,10 @@ export function UsersView(): JSX.Element {
           columns={[
             { title: 'User', class: 'wide', render: ({ user }) => user },
             { title: 'SASL mechanism', render: ({ credentials }) => credentials.map(({ mechanism }) => mechanism).join(', ') },
-            { title: 'Actions', render: ({ user }) => <UserActions user={user} change={mayChange ? setChange : undefined} /> },
+            { title: 'Actions', render: ({ user }) => <UserActions user={user} change={mayChange ? change : undefined} /> },
           ]}
         />
       )}
-      {change?.type === 'password' && <PasswordDialog {...(change.user && { user: change.user })} onClose={close} />}
-      {change?.type === 'delete' && <DeleteUserDialog user={change.user!} onClose={close} />}
     </>
   );
 }

@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { formatBytes } from '#text';
 import { api } from '../../../api.ts';
+import { changeOnClick } from '../../../components/attempts.ts';
 import { DataTable } from '../../../components/data-table.tsx';
 import type { Goals } from '../../../components/goals/types.ts';
-import { notify } from '../../../components/toasts.tsx';
+import { openDialog } from '../../../components/open-dialog.tsx';
 import { BrokerState } from '../../../connection/broker-state.tsx';
 import { formatCount } from '../../../format.ts';
 import { useMayChange, useServer } from '../../../server.ts';
@@ -33,8 +33,6 @@ export interface BrokerTableProps {
 }
 
 export function BrokerTable({ brokers, cluster, faults, disks, goals, onChanged }: BrokerTableProps): JSX.Element {
-  const [selected, select] = useState<number>();
-  const [toRetire, setToRetire] = useState<number>();
   const mayChange = useMayChange();
   const isFaulty = faults.length > 0 && (mayChange || useServer() === undefined);
   const ids = [...new Set([...brokers, ...faults.map(({ broker }) => ({ id: broker }))].map(({ id }) => id))];
@@ -43,84 +41,81 @@ export function BrokerTable({ brokers, cluster, faults, disks, goals, onChanged 
     .map((id): Row => ({ id, broker: brokers.find((each) => each.id === id), faults: faults.find(({ broker }) => broker === id) }));
   const isRetiring = (id: number) => goals?.retiring.includes(id) ?? false;
   const staying = rows.filter(({ id, broker }) => broker !== undefined && !isRetiring(id));
-  const recover = async (broker: number) => {
-    try {
-      await api.injectFaults({ broker, state: 'running', delayMs: 0, isolated: false });
-      notify(`Broker ${broker} is recovering.`);
-    } catch (error) {
-      notify((error as Error).message);
-    }
-    onChanged();
-  };
+  const recover = (broker: number) =>
+    changeOnClick(async (attempt) => {
+      const isApplied = async () => !hasFaults((await api.listFaults()).brokers.find((each) => each.broker === broker));
+      await attempt(api.injectFaults({ broker, state: 'running', delayMs: 0, isolated: false }), isApplied);
+      return `Broker ${broker} is recovering.`;
+    }, onChanged);
   return (
-    <>
-      <DataTable<Row>
-        label="Brokers"
-        rows={rows}
-        keyOf={({ id }) => id}
-        columns={[
-          { title: 'Broker', render: ({ id }) => id },
-          {
-            title: 'State',
-            render: (row) => (
-              <>
-                {goals?.retired.includes(row.id) ? (
-                  <span class="badge muted">Retired</span>
-                ) : (
-                  <BrokerState id={row.id} faults={row.faults} />
-                )}{' '}
-                {isRetiring(row.id) && <span class="badge warning">Retiring</span>}
-              </>
-            ),
-          },
-          { title: 'Address', render: ({ broker }) => (broker === undefined ? '-' : `${broker.host}:${broker.port}`) },
-          ...(rows.some(({ broker }) => broker?.rack) ? [{ title: 'Rack', render: ({ broker }: Row) => broker?.rack ?? '-' }] : []),
-          { title: 'Role', render: ({ id }) => roleOf(id, cluster) },
-          { title: 'Leads', isNumber: true, render: ({ broker }) => formatCount(broker?.leaders) },
-          { title: 'Data', isNumber: true, render: ({ id }) => formatBytes(sum(disks?.get(id), ({ replicaBytes }) => replicaBytes)) },
-          { title: 'Disk use', render: ({ id }) => <DiskUse broker={id} logDirs={disks?.get(id)} /> },
-          ...(mayChange && goals !== undefined && staying.length > 1
-            ? [
-                {
-                  title: 'Retirement',
-                  isTitleHidden: true,
-                  render: (row: Row) =>
-                    staying.includes(row) && (
-                      <button type="button" class="plain" aria-label={`Retire broker ${row.id}`} onClick={() => setToRetire(row.id)}>
-                        Retire
-                      </button>
-                    ),
-                },
-              ]
-            : []),
-          ...(isFaulty
-            ? [
-                {
-                  title: 'Failures',
-                  render: ({ id, faults: own }: Row) => (
-                    <span class="broker-actions">
-                      {hasFaults(own) && (
-                        <button type="button" class="plain" aria-label={`Recover broker ${id}`} onClick={() => void recover(id)}>
-                          Recover
-                        </button>
-                      )}
-                      {own?.state !== 'stopped' && (
-                        <button type="button" class="plain" aria-label={`Inject failure into broker ${id}`} onClick={() => select(id)}>
-                          Inject failure
-                        </button>
-                      )}
-                    </span>
+    <DataTable<Row>
+      label="Brokers"
+      rows={rows}
+      keyOf={({ id }) => id}
+      columns={[
+        { title: 'Broker', render: ({ id }) => id },
+        {
+          title: 'State',
+          render: (row) => (
+            <>
+              {goals?.retired.includes(row.id) ? <span class="badge muted">Retired</span> : <BrokerState id={row.id} faults={row.faults} />}{' '}
+              {isRetiring(row.id) && <span class="badge warning">Retiring</span>}
+            </>
+          ),
+        },
+        { title: 'Address', render: ({ broker }) => (broker === undefined ? '-' : `${broker.host}:${broker.port}`) },
+        ...(rows.some(({ broker }) => broker?.rack) ? [{ title: 'Rack', render: ({ broker }: Row) => broker?.rack ?? '-' }] : []),
+        { title: 'Role', render: ({ id }) => roleOf(id, cluster) },
+        { title: 'Leads', isNumber: true, render: ({ broker }) => formatCount(broker?.leaders) },
+        { title: 'Data', isNumber: true, render: ({ id }) => formatBytes(sum(disks?.get(id), ({ replicaBytes }) => replicaBytes)) },
+        { title: 'Disk use', render: ({ id }) => <DiskUse broker={id} logDirs={disks?.get(id)} /> },
+        ...(mayChange && goals !== undefined && staying.length > 1
+          ? [
+              {
+                title: 'Retirement',
+                isTitleHidden: true,
+                render: (row: Row) =>
+                  staying.includes(row) && (
+                    <button
+                      type="button"
+                      class="plain"
+                      aria-label={`Retire broker ${row.id}`}
+                      onClick={() => openDialog(<RetireDialog broker={row.id} />, onChanged)}
+                    >
+                      Retire
+                    </button>
                   ),
-                },
-              ]
-            : []),
-        ]}
-      />
-      {selected !== undefined && (
-        <FaultDialog broker={selected} cluster={cluster} faults={faults} onChanged={onChanged} onClose={() => select(undefined)} />
-      )}
-      {toRetire !== undefined && <RetireDialog broker={toRetire} onStarted={onChanged} onClose={() => setToRetire(undefined)} />}
-    </>
+              },
+            ]
+          : []),
+        ...(isFaulty
+          ? [
+              {
+                title: 'Failures',
+                render: ({ id, faults: own }: Row) => (
+                  <span class="broker-actions">
+                    {hasFaults(own) && (
+                      <button type="button" class="plain" aria-label={`Recover broker ${id}`} onClick={recover(id)}>
+                        Recover
+                      </button>
+                    )}
+                    {own?.state !== 'stopped' && (
+                      <button
+                        type="button"
+                        class="plain"
+                        aria-label={`Inject failure into broker ${id}`}
+                        onClick={() => openDialog(<FaultDialog broker={id} cluster={cluster} faults={faults} />, onChanged)}
+                      >
+                        Inject failure
+                      </button>
+                    )}
+                  </span>
+                ),
+              },
+            ]
+          : []),
+      ]}
+    />
   );
 }
 

@@ -35,12 +35,10 @@ export interface FaultDialogProps {
   readonly broker: number;
   readonly cluster: Cluster | undefined;
   readonly faults: readonly BrokerFaults[];
-  onChanged(): void;
-  onClose(): void;
 }
 
 /** Lets developers watch how their clients react to the failure of a broker. */
-export function FaultDialog({ broker, cluster, faults, onChanged, onClose }: FaultDialogProps): JSX.Element {
+export function FaultDialog({ broker, cluster, faults }: FaultDialogProps): JSX.Element {
   const [failure, choose] = useState<Failure>('stop');
   const [delay, setDelay] = useState('200');
   const leaders = cluster?.brokers.find(({ id }) => id === broker)?.leaders;
@@ -53,7 +51,6 @@ export function FaultDialog({ broker, cluster, faults, onChanged, onClose }: Fau
   const submit = async () => {
     await api.injectFaults({ broker, ...change[failure] });
     notify(`Broker ${broker} ${failures[failure].done}.`);
-    onChanged();
   };
   return (
     <Dialog
@@ -61,7 +58,6 @@ export function FaultDialog({ broker, cluster, faults, onChanged, onClose }: Fau
       action={failures[failure].title}
       isComplete={failure !== 'slow' || Number(delay) > 0}
       submit={submit}
-      onClose={onClose}
     >
       <fieldset class="failures">
         <legend>

@@ -1,12 +1,14 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { offsetsFact } from '#text';
 import { api, useLoad } from '../../../api.ts';
-import { Dialog } from '../../../components/dialog.tsx';
+import { ifMatch } from '../../../components/attempts.ts';
+import { Dialog, type Submit } from '../../../components/dialog.tsx';
 import { SelectField, TextField } from '../../../components/field.tsx';
 import { LoadResult } from '../../../components/load-result.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { formatCountOf } from '../../../format.ts';
-import { ConnectedMembers } from '../connected-members.tsx';
+import { ConnectedMembers, useStoppedGroup } from '../connected-members.tsx';
 import type { Group } from '../types.ts';
 import { ResetPreview } from './reset-preview.tsx';
 import { parsePartitions, type ResetForm, targets, toReset } from './reset-target.ts';
@@ -15,11 +17,11 @@ export interface ResetDialogProps {
   readonly group: Group;
   /** The topic that is selected initially (default: all). */
   readonly topic?: string;
-  onClose(): void;
 }
 
 /** Resets the offsets of a group. Before the reset, shows the new offsets and the records at those offsets. */
-export function ResetDialog({ group, topic = '', onClose }: ResetDialogProps): JSX.Element {
+export function ResetDialog({ group: opened, topic = '' }: ResetDialogProps): JSX.Element {
+  const group = useStoppedGroup(opened);
   const [form, update] = useState<ResetForm>({ topic, partitions: '', to: 'earliest', time: '', count: '', offset: '' });
   const set = (name: keyof ResetForm) => (value: string) => update((previous) => ({ ...previous, [name]: value }));
   const isEmpty = group.members.length === 0;
@@ -29,10 +31,13 @@ export function ResetDialog({ group, topic = '', onClose }: ResetDialogProps): J
     [JSON.stringify(request)],
   );
   const plan = data?.offsets;
-  const submit = async () => {
+  const submit: Submit = async (_, attempt) => {
     // Commit exactly the offsets that the preview has shown, because the end of a partition may have moved since then.
     const offsets = plan!.map((each) => ({ topic: each.topic, partition: each.partition, offset: Number(each.newOffset) }));
-    await api.resetGroupOffsets({ group: group.group, offsets });
+    await attempt(api.resetGroupOffsets({ group: group.group, offsets }, ifMatch({ offsets: offsetsFact(plan!) })), async () => {
+      const now = await api.resetGroupOffsets({ group: group.group, dryRun: true, offsets });
+      return now.offsets.every(({ currentOffset, newOffset }) => currentOffset === newOffset);
+    });
     notify(`Reset ${formatCountOf(offsets.length, 'offset')} of group ${group.group}.`);
   };
   const topics = [...new Set(group.offsets.map((each) => each.topic))];
@@ -43,7 +48,6 @@ export function ResetDialog({ group, topic = '', onClose }: ResetDialogProps): J
       isWide
       isComplete={plan !== undefined && plan.length > 0}
       submit={submit}
-      onClose={onClose}
     >
       <ConnectedMembers group={group} />
       <div class="reset-options">

@@ -1,8 +1,9 @@
 import type { JSX } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { useLoad } from '../../../api.ts';
+import { ifMatch } from '../../../components/attempts.ts';
 import { Choice } from '../../../components/choice.tsx';
-import { Dialog } from '../../../components/dialog.tsx';
+import { Dialog, type Submit } from '../../../components/dialog.tsx';
 import { SelectField, TextField } from '../../../components/field.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { formatCountOf } from '../../../format.ts';
@@ -12,7 +13,6 @@ import { loadReferrers, type VersionViewProps } from '../versions.tsx';
 export interface DeleteDialogProps extends VersionViewProps {
   /** @param isWhole whether the subject has no version left */
   onDeleted(isWhole: boolean): void;
-  onClose(): void;
 }
 
 /**
@@ -23,14 +23,11 @@ const maxCheckedVersions = 20;
 const shownReferrers = 5;
 
 /** Deletes a version or its subject. First says what is lost. */
-export function DeleteDialog({ version: { subject, version }, versions, onDeleted, onClose }: DeleteDialogProps): JSX.Element {
-  const [scope, setScope] = useState(versions.all.length === 1 ? 'subject' : 'version');
+export function DeleteDialog({ version: { subject, version, id }, versions: { active, all }, onDeleted }: DeleteDialogProps): JSX.Element {
+  const [scope, setScope] = useState(all.length === 1 ? 'subject' : 'version');
   const [wantsPermanent, setPermanent] = useState(false);
   const [typed, setTyped] = useState('');
   const isWhole = scope === 'subject';
-  // Keep the list of versions from the time when the dialog opened. Otherwise, a refresh of the list could turn a soft delete into a
-  // permanent delete.
-  const [{ active, all }] = useState(versions);
   const affected = isWhole ? active : active.filter((each) => each === version);
   const isSoftDeleted = affected.length === 0;
   const isPermanent = wantsPermanent || isSoftDeleted;
@@ -41,13 +38,18 @@ export function DeleteDialog({ version: { subject, version }, versions, onDelete
     },
     [scope],
   );
-  /** Remembers what was already soft-deleted: the version or the whole subject. A retry must not repeat that soft delete. */
-  const softDeleted = useRef<string>(undefined);
   const what = isWhole ? subject : `version ${version} of ${subject}`;
-  const submit = async () => {
-    if (!isSoftDeleted && softDeleted.current !== scope) await registry.delete(subject, isWhole ? undefined : version, false);
-    softDeleted.current = scope;
-    if (isPermanent) await registry.delete(subject, isWhole ? undefined : version, true);
+  const submit: Submit = async (signal, attempt) => {
+    const remove = (permanent: boolean) => {
+      const latest = isWhole ? (permanent ? all : active).at(-1)! : version;
+      const shown = { version: latest, ...(latest === version && { schemaId: id }) };
+      return registry.delete(subject, isWhole ? undefined : version, permanent, ifMatch(shown));
+    };
+    const isDeleted = async (permanently: boolean) =>
+      !(await registry.listVersions(subject, permanently, signal)).some((each) => isWhole || each === version);
+    // The registry deletes permanently only after a soft delete, which somebody else or an earlier attempt may have made.
+    if (!isPermanent || (!isSoftDeleted && !(await isDeleted(false)))) await attempt(remove(false), () => isDeleted(false));
+    if (isPermanent) await attempt(remove(true), () => isDeleted(true));
     notify(`Deleted ${what}${isPermanent ? ' permanently' : ''}.`);
     onDeleted(isWhole);
   };
@@ -60,7 +62,6 @@ export function DeleteDialog({ version: { subject, version }, versions, onDelete
       isDangerous
       isComplete={referrers.length === 0 && (!isPermanent || typed === subject)}
       submit={submit}
-      onClose={onClose}
     >
       {all.length > 1 && (
         <SelectField

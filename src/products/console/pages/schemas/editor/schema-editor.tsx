@@ -2,7 +2,8 @@ import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { decodeText } from '#text';
 import { useLoad } from '../../../api.ts';
-import { Dialog } from '../../../components/dialog.tsx';
+import { ifMatch, onlyCreate } from '../../../components/attempts.ts';
+import { Dialog, type Submit } from '../../../components/dialog.tsx';
 import { ErrorNotice } from '../../../components/error-notice.tsx';
 import { Field, SelectField, TextField } from '../../../components/field.tsx';
 import { notify } from '../../../components/toasts.tsx';
@@ -20,12 +21,12 @@ export interface SchemaEditorProps {
   readonly subject?: string;
   /** The version to start from. */
   readonly base?: SchemaContent | undefined;
-  onSaved(): void;
-  onClose(): void;
+  /** The number of the subject's latest version. Undefined for a new subject. */
+  readonly latest?: number | undefined;
 }
 
 /** Registers the first schema of a subject, or a new version. The registry checks the schema while the user types. */
-export function SchemaEditor({ subject: fixedSubject, base, onSaved, onClose }: SchemaEditorProps): JSX.Element {
+export function SchemaEditor({ subject: fixedSubject, base, latest }: SchemaEditorProps): JSX.Element {
   const [name, setName] = useState('');
   const subject = fixedSubject ?? name.trim();
   const [content, setContent] = useState<SchemaContent>(() =>
@@ -44,11 +45,12 @@ export function SchemaEditor({ subject: fixedSubject, base, onSaved, onClose }: 
     },
     [subject, content],
   );
-  const submit = async () => {
-    const { id } = await registry.register(subject, content);
-    notify(`Registered schema ${id} in ${subject}.`);
+  const isTaken = latest === undefined && check !== undefined && ['compatible', 'incompatible', 'unchanged'].includes(check.kind);
+  const submit: Submit = async (signal, attempt) => {
+    const request = registry.register(subject, content, latest === undefined ? onlyCreate : ifMatch({ version: latest }));
+    const result = await attempt(request, async () => (await registry.lookUp(subject, content, signal)) !== undefined);
+    notify(`Registered ${result === undefined ? 'the schema' : `schema ${result.id}`} in ${subject}.`);
     navigate(pathOf('schemas', subject));
-    onSaved();
   };
   const changeType = (type: SchemaType) =>
     setContent({ ...content, schemaType: type, schema: schema === templates[schemaType] ? templates[type] : schema });
@@ -75,9 +77,8 @@ export function SchemaEditor({ subject: fixedSubject, base, onSaved, onClose }: 
       title={base === undefined ? `New subject ${fixedSubject ?? ''}` : `New version of ${subject}`}
       action="Register"
       isWide
-      isComplete={check !== undefined && ['new', 'compatible', 'failed'].includes(check.kind)}
+      isComplete={check !== undefined && !isTaken && ['new', 'compatible', 'failed'].includes(check.kind)}
       submit={submit}
-      onClose={onClose}
     >
       <div class="form-row">
         {fixedSubject === undefined && (
@@ -126,7 +127,10 @@ export function SchemaEditor({ subject: fixedSubject, base, onSaved, onClose }: 
             {subject === '' ? 'Enter a subject.' : 'Complete the schema and its references.'} The registry then checks the schema.
           </p>
         )}
-        {isFilled && (check === undefined ? <p class="notice">Checking...</p> : <CheckResult check={check} text={schema} goTo={goTo} />)}
+        {isTaken && <p class="notice bad">The subject {subject} already exists. To add a version, open its page.</p>}
+        {isFilled &&
+          !isTaken &&
+          (check === undefined ? <p class="notice">Checking...</p> : <CheckResult check={check} text={schema} goTo={goTo} />)}
       </div>
     </Dialog>
   );

@@ -1,28 +1,25 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { api } from '../../../api.ts';
-import { Dialog } from '../../../components/dialog.tsx';
+import { ifMatch } from '../../../components/attempts.ts';
+import { Dialog, type Submit } from '../../../components/dialog.tsx';
 import { TextField } from '../../../components/field.tsx';
+import { notify } from '../../../components/toasts.tsx';
 import { formatCountOf } from '../../../format.ts';
 import type { Topic } from '../types.ts';
 import { shareOfMovedKeys } from './moved-keys.ts';
 
-export interface AddPartitionsProps {
-  readonly topic: Topic;
-  onAdded(partitions: number): void;
-  onClose(): void;
-}
-
-export function AddPartitions({ topic: { name, partitions }, onAdded, onClose }: AddPartitionsProps): JSX.Element {
+export function AddPartitions({ topic: { name, id, partitions } }: { topic: Topic }): JSX.Element {
   const [text, setText] = useState(String(partitions + 1));
   const count = Number(text);
   const isValid = Number.isInteger(count) && count > partitions;
-  const submit = async () => {
-    await api.updateTopic({ topic: name, partitions: count });
-    onAdded(count);
+  const submit: Submit = async (_, attempt) => {
+    const isApplied = () => api.getTopic({ topic: name }).then((now) => now.id === id && now.partitions === count);
+    await attempt(api.updateTopic({ topic: name, partitions: count }, ifMatch({ id, partitions })), isApplied);
+    notify(`${name} now has ${formatCountOf(count, 'partition')}.`);
   };
   return (
-    <Dialog title={`Add partitions to ${name}`} action="Add partitions" isComplete={isValid} submit={submit} onClose={onClose}>
+    <Dialog title={`Add partitions to ${name}`} action="Add partitions" isComplete={isValid} submit={submit}>
       <TextField
         label="New number of partitions"
         type="number"

@@ -3,8 +3,9 @@ import { useEffect, useState } from 'preact/hooks';
 import { type CopyProgress, KafkaHttpError } from '#http/client/index.ts';
 import { parseSetting } from '#text';
 import { api, useLoad } from '../../../api.ts';
+import { isRefusal } from '../../../components/attempts.ts';
 import { Choice } from '../../../components/choice.tsx';
-import { Dialog } from '../../../components/dialog.tsx';
+import { Dialog, type Submit } from '../../../components/dialog.tsx';
 import { ErrorNotice } from '../../../components/error-notice.tsx';
 import { TextField } from '../../../components/field.tsx';
 import { formatCountOf } from '../../../format.ts';
@@ -17,7 +18,6 @@ export interface CreateTopicProps {
   /** An existing topic from which the new topic gets its partition count, replication factor and settings. */
   readonly original?: Topic;
   onCreated(name: string): void;
-  onClose(): void;
 }
 
 /** Maps an error to the form field at which it is shown. All other errors are shown below the form. */
@@ -30,7 +30,7 @@ const fieldOfError: Readonly<Record<string, 'name' | 'partitions' | 'replicas'>>
 };
 
 /** Creates a topic. The server checks all fields while the user types. */
-export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps): JSX.Element {
+export function CreateTopic({ original, onCreated }: CreateTopicProps): JSX.Element {
   const [name, setName] = useState(original === undefined ? '' : `${original.name}-copy`);
   const [partitions, setPartitions] = useState(String(original?.partitions ?? ''));
   const [replicas, setReplicas] = useState(String(original?.replicationFactor ?? ''));
@@ -50,7 +50,7 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
     ...(replicas !== '' && { replicationFactor: Number(replicas) }),
     ...(changes.length > 0 && { config: Object.fromEntries(changes) }),
   };
-  const { error, isLoading } = useLoad(
+  const { error } = useLoad(
     async (signal) => {
       if (name === '') return;
       await untilTypingPauses(signal);
@@ -64,8 +64,11 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
   const hasTooFewPartitions = copiesRecords && Number(partitions || defaults?.partitions) < original!.partitions;
   /** Undefined until the topic exists. */
   const [progress, setProgress] = useState<Pick<CopyProgress, 'part' | 'copied' | 'note'>>();
-  const submit = async (signal: AbortSignal) => {
-    if (progress === undefined) await api.createTopic(topic);
+  const submit: Submit = async (signal, attempt) => {
+    if (copiesRecords && (await api.getTopic({ topic: original!.name })).id !== original!.id)
+      throw new Error(`The topic ${original!.name} was deleted and created again in the meantime.`);
+    const isApplied = () => api.getTopic({ topic: name }).then((now) => now.partitions === (topic.partitions ?? now.partitions));
+    if (progress === undefined) await attempt(api.createTopic(topic), isApplied);
     if (copiesRecords) {
       setProgress({ part: 0, copied: 0 });
       await requestCopy(original!.name, name, signal, setProgress);
@@ -74,7 +77,7 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
   };
   if (progress !== undefined)
     return (
-      <Dialog title={`Copy records to ${name}`} action="Continue" submit={submit} onClose={onClose}>
+      <Dialog title={`Copy records to ${name}`} action="Continue" submit={submit}>
         <p role="status">
           <progress aria-label="Part of the records that was read" value={progress.part} /> {formatCountOf(progress.copied, 'record')}{' '}
           copied in this attempt. {progress.note}
@@ -87,9 +90,8 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
       title={original === undefined ? 'Create topic' : `Clone ${original.name}`}
       action="Create topic"
       isWide
-      isComplete={name !== '' && !isLoading && error === undefined && !cloned.isLoading && !hasTooFewPartitions}
+      isComplete={name !== '' && !isRefusal(error) && !cloned.isLoading && !hasTooFewPartitions}
       submit={submit}
-      onClose={onClose}
     >
       {original !== undefined && <p>The new topic gets the same partitions, replicas and settings.</p>}
       <TextField label="Name" value={name} autocomplete="off" required autofocus onChange={setName} error={errorOf('name')} />

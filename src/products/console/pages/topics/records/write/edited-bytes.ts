@@ -23,18 +23,15 @@ export function editBytes(bytes: Uint8Array | null): EditedBytes {
   return { format: isJsonStructure(text) ? 'json' : 'text', text, bytes };
 }
 
-/** Converts the edited content to another format, if that format can represent it. */
+/** Converts the edited content to another format. Bytes that a text cannot represent stay as they are, until the user edits the text. */
 export function changeFormat(edited: EditedBytes, format: EditFormat): EditedBytes {
   const isText = (each: EditFormat) => each === 'json' || each === 'text';
   if (isText(edited.format) && isText(format)) return { ...edited, format };
   if (format === 'null' || format === 'file') return { format, text: '' };
-  try {
-    const bytes = toBytes(edited) ?? new Uint8Array();
-    const text = format === 'hex' ? toHex(bytes) : (readableText(bytes) ?? '');
-    return { format, text };
-  } catch {
-    return { format, text: '' };
-  }
+  if (edited.format === 'hex' && findError(edited) !== undefined) return { format, text: edited.text };
+  const bytes = edited.bytes ?? (edited.format === 'hex' ? parseHex(edited.text) : encodeText(edited.text));
+  const isKept = edited.bytes !== undefined || editBytes(bytes).format === 'hex';
+  return { format, text: format === 'hex' ? toHex(bytes) : new TextDecoder().decode(bytes), ...(isKept && { bytes }) };
 }
 
 /** @throws Error that says how to correct the text */

@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { formatBytes } from '#text';
 import { useLoad } from '../../../../api.ts';
 import { Choice } from '../../../../components/choice.tsx';
@@ -9,17 +9,17 @@ import { notify } from '../../../../components/toasts.tsx';
 import { formatCountOf } from '../../../../format.ts';
 import { checkImport, readImport } from './import-lines.ts';
 import { RecordWriter } from './record-writer.ts';
+import { useDestination } from './use-destination.tsx';
 
 export interface ImportDialogProps {
   readonly topic: string;
   /** Additional form fields, shown above the dialog's own fields. */
   readonly children: ComponentChildren;
   onSent(): void;
-  onClose(): void;
 }
 
 /** Writes many records, from a file or from text that the user has pasted. */
-export function ImportDialog({ topic, children, onSent, onClose }: ImportDialogProps): JSX.Element {
+export function ImportDialog({ topic, children, onSent }: ImportDialogProps): JSX.Element {
   const [text, setText] = useState('');
   const [file, setFile] = useState<File>();
   const [keeps, setKeeps] = useState<{ keepsPartition?: boolean; keepsTimestamp: boolean }>({ keepsTimestamp: true });
@@ -30,11 +30,10 @@ export function ImportDialog({ topic, children, onSent, onClose }: ImportDialogP
   const keepsPartition = keeps.keepsPartition ?? found?.isResend ?? false;
   // Reuse the writer after an error, so that a retry writes only the remaining records.
   const writer = useMemo(() => new RecordWriter(readImport(input, { topic, ...keeps, keepsPartition })), [input, keeps, keepsPartition]);
-  const closing = useMemo(() => new AbortController(), []);
-  useEffect(() => () => closing.abort(), [closing]);
-  const submit = async () => {
-    writer.allowsExpired = allowsExpired;
-    await writer.run({ signal: closing.signal, onProgress: setWritten });
+  const destination = useDestination(topic);
+  const submit = async (signal: AbortSignal) => {
+    await destination.check();
+    await writer.run({ signal, onProgress: setWritten });
     notify(`Wrote ${formatCountOf(writer.written, 'record')} to ${topic}.`);
     onSent();
   };
@@ -46,7 +45,6 @@ export function ImportDialog({ topic, children, onSent, onClose }: ImportDialogP
       isWide
       isComplete={!isLoading && error === undefined && found !== undefined && found.records > 0}
       submit={submit}
-      onClose={onClose}
     >
       {children}
       <Field label="File" hint="One record per line, as in an NDJSON export. The file can have any size.">
@@ -83,6 +81,7 @@ export function ImportDialog({ topic, children, onSent, onClose }: ImportDialogP
           {describe()}
         </p>
       )}
+      {destination.question}
     </Dialog>
   );
 

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { Icon } from '../../../../components/icon.tsx';
 import { lazy } from '../../../../components/lazy.tsx';
+import { openDialog } from '../../../../components/open-dialog.tsx';
 import { useMayChange } from '../../../../server.ts';
 import type { ShownRecord } from '../shown-record.ts';
 
@@ -17,25 +17,21 @@ export interface RecordActionsProps {
 
 /** Buttons that resend or edit existing records. */
 export function RecordActions({ records, onSent }: RecordActionsProps): JSX.Element | null {
-  const [open, setOpen] = useState<'resend' | 'edit'>();
   const mayWrite = useMayChange();
-  const close = () => setOpen(undefined);
   const [first] = records;
   if (first === undefined || !mayWrite) return null;
   return (
     <>
-      <button type="button" onClick={() => setOpen('resend')}>
+      <button type="button" onClick={() => openDialog(<ResendDialog records={records} onSent={onSent} />)}>
         <Icon name="send" />
         Resend
       </button>
       {records.length === 1 && (
-        <button type="button" onClick={() => setOpen('edit')}>
+        <button type="button" onClick={() => openDialog(<SendDialog topic={first.topic} original={first} onSent={onSent} />)}>
           <Icon name="edit" />
           Edit and resend
         </button>
       )}
-      {open === 'resend' && <ResendDialog records={records} onSent={onSent} onClose={close} />}
-      {open === 'edit' && <SendDialog topic={first.topic} original={first} onSent={onSent} onClose={close} />}
     </>
   );
 }

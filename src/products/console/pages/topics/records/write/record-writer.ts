@@ -114,6 +114,6 @@ function toJsonWithSchema({ topic: _, value, ...others }: NewRecord): string {
 }
 
 /** Creates an idempotency key. Avoids `crypto.randomUUID`, which is missing on pages loaded over plain HTTP from another machine. */
-function randomKey(): string {
+export function randomKey(): string {
   return toHex(crypto.getRandomValues(new Uint8Array(16)), '');
 }

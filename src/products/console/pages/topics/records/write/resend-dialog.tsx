@@ -11,17 +11,17 @@ import { SendBackDialog } from '../../../dead-letters/send-back-dialog.tsx';
 import type { ShownRecord } from '../shown-record.ts';
 import { type NewRecord, sizeOf } from './new-record.ts';
 import { RecordWriter } from './record-writer.ts';
+import { useDestination } from './use-destination.tsx';
 import { usePartitionCount } from './use-partition-count.ts';
 
 export interface ResendDialogProps {
   /** The records to resend. They all come from the same topic. */
   readonly records: readonly ShownRecord[];
   onSent(): void;
-  onClose(): void;
 }
 
 /** Writes records again: to the same topic, to another topic, or, for dead letters, to their original topic. */
-export default function ResendDialog({ records, onSent, onClose }: ResendDialogProps): JSX.Element {
+export default function ResendDialog({ records, onSent }: ResendDialogProps): JSX.Element {
   const hasDeadLetters = useMemo(() => records.some(({ headers }) => originOfDeadLetter(headers) !== undefined), [records]);
   const [isBack, setBack] = useState(hasDeadLetters);
   const [topic, setTopic] = useState(records[0]!.topic);
@@ -31,8 +31,10 @@ export default function ResendDialog({ records, onSent, onClose }: ResendDialogP
   const kept = plan.every(({ partition }) => partition !== undefined) ? new Set(plan.map(({ partition }) => partition)) : undefined;
   // After an error, the same writer continues with the records that are still missing.
   const writer = useMemo(() => new RecordWriter(plan), [plan]);
-  const submit = async () => {
-    await writer.run();
+  const destination = useDestination(topic);
+  const submit = async (signal: AbortSignal) => {
+    await destination.check();
+    await writer.run({ signal });
     notify(`Wrote ${formatCountOf(plan.length, 'record')}.`);
     onSent();
   };
@@ -46,18 +48,12 @@ export default function ResendDialog({ records, onSent, onClose }: ResendDialogP
   );
   if (isBack)
     return (
-      <SendBackDialog topic={records[0]!.topic} records={records} onSent={onSent} onClose={onClose}>
+      <SendBackDialog topic={records[0]!.topic} records={records} onSent={onSent}>
         {target}
       </SendBackDialog>
     );
   return (
-    <Dialog
-      title={`Resend ${formatCountOf(records.length, 'record')}`}
-      action="Resend"
-      isComplete={topic !== ''}
-      submit={submit}
-      onClose={onClose}
-    >
+    <Dialog title={`Resend ${formatCountOf(records.length, 'record')}`} action="Resend" isComplete={topic !== ''} submit={submit}>
       {target}
       <TopicField value={topic} onChange={setTopic} />
       <Choice
@@ -87,6 +83,7 @@ export default function ResendDialog({ records, onSent, onClose }: ResendDialogP
           in {records[0]!.topic}.
         </div>
       </div>
+      {destination.question}
     </Dialog>
   );
 }

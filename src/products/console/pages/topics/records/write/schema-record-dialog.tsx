@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import { indentJson } from '#text';
 import { api, isNotFound, useLoad } from '../../../../api.ts';
 import { Dialog } from '../../../../components/dialog.tsx';
@@ -9,7 +9,9 @@ import type { RecordPart } from '../../../../decode/decoded.ts';
 import type { VersionName } from '../../../../registry.ts';
 import { findSyntaxError } from './json-syntax.ts';
 import { postRecords } from './post-records.ts';
+import { randomKey } from './record-writer.ts';
 import { TextEditor } from './text-editor.tsx';
+import { useDestination } from './use-destination.tsx';
 
 export interface SchemaRecordDialogProps {
   readonly topic: string;
@@ -18,15 +20,19 @@ export interface SchemaRecordDialogProps {
   /** Additional form fields, shown above the dialog's own fields. */
   readonly children?: ComponentChildren;
   onSent?(): void;
-  onClose(): void;
 }
 
 /** Writes a record that the server encodes with a schema. The form starts with a generated example. */
-export function SchemaRecordDialog({ topic, versions, children, onSent, onClose }: SchemaRecordDialogProps): JSX.Element {
+export function SchemaRecordDialog({ topic, versions, children, onSent }: SchemaRecordDialogProps): JSX.Element {
   const key = usePart(topic, 'key', versions?.key);
   const value = usePart(topic, 'value', versions?.value);
+  const record = `{"key":${key.json},"value":${value.json}}`;
+  // Keep the key for a retry, so that the record is not written twice after a lost response.
+  const headers = useMemo(() => ({ 'idempotency-key': randomKey() }), [topic, record]);
+  const destination = useDestination(topic);
   const submit = async () => {
-    const [result] = await postRecords(topic, [`{"key":${key.json},"value":${value.json}}`], { query: { ...key.query, ...value.query } });
+    await destination.check();
+    const [result] = await postRecords(topic, [record], { query: { ...key.query, ...value.query }, headers });
     notify(`Wrote the record to ${topic}, partition ${result!.partition}, offset ${result!.offset}.`);
     onSent?.();
   };
@@ -37,11 +43,11 @@ export function SchemaRecordDialog({ topic, versions, children, onSent, onClose 
       isWide
       isComplete={topic !== '' && key.isComplete && value.isComplete}
       submit={submit}
-      onClose={onClose}
     >
       {children}
       {key.fields}
       {value.fields}
+      {destination.question}
     </Dialog>
   );
 }

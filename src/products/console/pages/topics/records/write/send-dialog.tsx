@@ -16,6 +16,7 @@ import { type DecodedValue, draftOf, findErrors, newDraft, recordsOf } from './r
 import { RecordForm } from './record-form.tsx';
 import { RecordWriter } from './record-writer.ts';
 import { SchemaRecordDialog } from './schema-record-dialog.tsx';
+import { useDestination } from './use-destination.tsx';
 import { usePartitionCount } from './use-partition-count.ts';
 
 export interface SendDialogProps {
@@ -24,7 +25,6 @@ export interface SendDialogProps {
   readonly original?: ShownRecord;
   /** Called after records have been written. */
   onSent(): void;
-  onClose(): void;
 }
 
 const rawInputs = { one: 'One record', several: 'Several records, from a file or as text' };
@@ -77,7 +77,6 @@ function RecordDialog({
   decoded,
   children,
   onSent,
-  onClose,
 }: SendDialogProps & { decoded?: DecodedValue | undefined; children?: ComponentChildren }): JSX.Element {
   const [draft, setDraft] = useState(() =>
     original === undefined ? newDraft(topic) : draftOf(original, originOfDeadLetter(original.headers)?.topic ?? topic, decoded),
@@ -87,8 +86,10 @@ function RecordDialog({
   const kept = original && !errors['key'] ? keptPartition(original, { ...draft, key: toBytes(draft.key) }, partitions) : undefined;
   // After an error, the same writer continues with the records that are still missing.
   const writer = useMemo(() => new RecordWriter(recordsOf(draft, kept)), [draft, kept]);
-  const submit = async () => {
-    await writer.run();
+  const destination = useDestination(draft.topic);
+  const submit = async (signal: AbortSignal) => {
+    await destination.check();
+    await writer.run({ signal });
     const { topic, partition, offset } = writer.last!;
     notify(
       writer.written === 1
@@ -104,13 +105,13 @@ function RecordDialog({
       isWide
       isComplete={Object.keys(errors).length === 0}
       submit={submit}
-      onClose={onClose}
     >
       {children}
       {original !== undefined && (
         <TopicField value={draft.topic} error={errors['topic']} onChange={(changed) => setDraft({ ...draft, topic: changed })} />
       )}
       <RecordForm draft={draft} errors={errors} kept={kept} onChange={setDraft} />
+      {destination.question}
     </Dialog>
   );
 }

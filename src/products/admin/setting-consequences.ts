@@ -1,0 +1,121 @@
+import { type Cluster, findOffsets, type KnownTopic, ownSourceOf, readTopicSettings, requestSettings, type SettingsOwner } from '#client';
+import { explainSetting, formatBytes, formatRecordBound, pluralize } from '#text';
+import { resolveBrokerSetting } from './broker-defaults.ts';
+import { countRecords, readPartitionTotals } from './topic-totals.ts';
+
+/** The topic settings that delete records. Each has a broker setting with the prefix `log.` as its default. */
+const deletingSettings = ['cleanup.policy', 'retention.ms', 'retention.bytes'];
+
+type Changes = Readonly<Record<string, string | null>>;
+type Lookup = (setting: string) => string | null | undefined;
+
+/** What a change newly deletes in a topic. A limit is infinite unless the change lowers it. */
+interface Limits {
+  readonly compacts: boolean;
+  readonly ms: number;
+  readonly bytes: number;
+}
+
+/**
+ * Lists the records that the brokers would delete after a change of settings. A broker setting affects the topics that inherit it.
+ * @param changes valid new values by name; null resets a setting
+ * @returns phrases that complete "This deletes", such as `up to 40 records of topic orders, if older than 30 ms`
+ */
+export async function findSettingLosses(cluster: Cluster, owner: SettingsOwner, changes: Changes): Promise<string[]> {
+  if (owner.kind === 'group' || !Object.keys(changes).some((name) => deletingSettings.includes(name.replace(/^log\./, '')))) return [];
+  await cluster.refresh(owner.kind === 'topic' ? [owner.name] : null);
+  const topics = cluster.metadata.topics.all().filter(({ name }) => owner.kind === 'broker' || name === owner.name);
+  const limitsOf = await (owner.kind === 'topic' ? compareTopic(cluster, owner, changes) : compareBrokers(cluster, owner, changes, topics));
+  const affected = topics.flatMap((topic) => {
+    const limits = limitsOf(topic);
+    return limits && isStricter(limits) ? [{ name: topic.name, partitions: topic.partitions.length, ...limits }] : [];
+  });
+  const totals = await readPartitionTotals(cluster, affected);
+  const now = cluster.clock.now();
+  const places = affected
+    .filter(({ ms }) => ms < now)
+    .flatMap(({ name, ms }) =>
+      totals.get(name)!.map((bounds, partition) => ({ topic: name, partition, timestamp: BigInt(now - ms), ...bounds })),
+    )
+    .filter((place) => countRecords(place));
+  const firstKept = await findOffsets(cluster, places);
+  const old = Map.groupBy(
+    places.map(({ topic, earliest, latest }, index) => {
+      const found = firstKept[index]!;
+      return { topic, count: Number(('value' in found && found.value.offset >= 0n ? found.value.offset : latest!) - earliest!) };
+    }),
+    ({ topic }) => topic,
+  );
+  const losses = affected.flatMap(({ name, compacts, ms, bytes }) => {
+    const partitions = totals.get(name)!.filter((partition) => countRecords(partition) !== 0n);
+    const oldCount = (old.get(name) ?? []).reduce((sum, { count }) => sum + count, 0);
+    const large = partitions.filter((partition) => bytes < Number(partition.bytes ?? Number.POSITIVE_INFINITY)).length;
+    const isUnknown = ms < now && partitions.some((partition) => countRecords(partition) === null);
+    const age = explainSetting('retention.ms', String(ms)) ?? `${ms} ms`;
+    return [
+      (isUnknown || oldCount > 0) && `${isUnknown ? 'all records' : formatRecordBound(oldCount)} of topic ${name}, if older than ${age}`,
+      large > 0 && `the oldest records in ${pluralize(large, 'partition')} of topic ${name}, if larger than ${formatBytes(bytes)}`,
+      compacts && `all but the latest record of each key in topic ${name}. New records without a key are rejected`,
+    ].filter((loss) => loss !== false);
+  });
+  return topics.every(limitsOf) ? losses : [...losses, 'possibly records of topics whose settings you may not read'];
+}
+
+async function compareTopic(cluster: Cluster, owner: SettingsOwner, changes: Changes): Promise<() => Limits> {
+  const settings = new Map((await requestSettings(cluster, owner)).map((setting) => [setting.name, setting]));
+  const before: Lookup = (name) => settings.get(name)?.value;
+  return () => compare(before, (name) => (name in changes ? (changes[name] ?? settings.get(name)?.defaultValue) : before(name)));
+}
+
+/** @returns the strictest limits on any broker of a topic; undefined if they may be stricter, but the client may not read its settings */
+async function compareBrokers(
+  cluster: Cluster,
+  owner: SettingsOwner,
+  changes: Changes,
+  topics: readonly KnownTopic[],
+): Promise<(topic: KnownTopic) => Limits | undefined> {
+  const running = cluster.metadata.brokers.all().filter(({ fenced }) => !fenced);
+  const brokers = await Promise.all(
+    (owner.name === '' ? running.map(({ id }) => id) : [Number(owner.name)]).map(async (id) => {
+      const settings = await requestSettings(cluster, { kind: 'broker', name: String(id) });
+      const resolve = (replacements = {}) =>
+        new Map(deletingSettings.map((name) => [name, resolveBrokerSetting(settings, `log.${name}`, replacements)]));
+      return { id, before: resolve(), after: resolve({ [ownSourceOf(owner)]: changes }) };
+    }),
+  );
+  const overrides = await readTopicSettings(
+    cluster,
+    topics.map(({ name }) => name),
+    deletingSettings,
+    'topic',
+  );
+  return ({ name, partitions }) => {
+    const own = overrides.get(name);
+    const all = brokers
+      .filter(({ id }) => owner.name === '' || partitions.some(({ replicas }) => replicas.includes(id)))
+      .map(({ before, after }) =>
+        compare(
+          (each) => own?.get(each) ?? before.get(each),
+          (each) => own?.get(each) ?? after.get(each),
+        ),
+      );
+    const limits = {
+      compacts: all.some(({ compacts }) => compacts),
+      ms: Math.min(...all.map(({ ms }) => ms)),
+      bytes: Math.min(...all.map(({ bytes }) => bytes)),
+    };
+    return own === undefined && isStricter(limits) ? undefined : limits;
+  };
+}
+
+function compare(before: Lookup, after: Lookup): Limits {
+  const has = (lookup: Lookup, policy: string) => lookup('cleanup.policy')?.includes(policy) === true;
+  const limit = (lookup: Lookup, name: string) =>
+    has(lookup, 'delete') && Number(lookup(name) ?? -1) >= 0 ? Number(lookup(name)) : Number.POSITIVE_INFINITY;
+  const lowered = (name: string) => (limit(after, name) < limit(before, name) ? limit(after, name) : Number.POSITIVE_INFINITY);
+  return { compacts: has(after, 'compact') && !has(before, 'compact'), ms: lowered('retention.ms'), bytes: lowered('retention.bytes') };
+}
+
+function isStricter({ compacts, ms, bytes }: Limits): boolean {
+  return compacts || Number.isFinite(ms) || Number.isFinite(bytes);
+}
