@@ -293,6 +293,24 @@ test.skipIf(!hasChromium)('an import reports the first invalid line before it wr
   expect(await page.getByRole('dialog').getByRole('button', { name: 'Send', exact: true }).isDisabled()).toBe(true);
 });
 
+test.skipIf(!hasChromium)('an import writes a record that retention would delete at once only if the user chooses that', async () => {
+  await createTopic('expiring');
+  const page = await openRecords('expiring');
+  const dialog = page.getByRole('dialog');
+  const count = async () => (await client.readRecordsPage({ topic: 'expiring' })).records.length;
+
+  await page.getByRole('button', { name: 'Send record' }).click();
+  await page.getByLabel('Input').selectOption('several');
+  await page.getByLabel('Or paste records').fill('{"value":"new"}\n{"value":"old","timestamp":1600000000000}');
+  await dialog.getByRole('button', { name: 'Send', exact: true }).click();
+
+  await dialog.getByText('because it has retention.ms=604800000').waitFor();
+  expect(await count()).toBe(0);
+  await dialog.getByLabel('Also write records that are so old').check();
+  await dialog.getByRole('button', { name: 'Send', exact: true }).click();
+  await expect.poll(count, { timeout: 20_000 }).toBe(2);
+});
+
 test.skipIf(!hasChromium)('a value with a schema id is decoded with the schema of the registry', async () => {
   await createTopic('avro');
   const data = avsc.Type.forSchema(orderSchema).toBuffer({ item: '<b>tea</b>', count: 2 });

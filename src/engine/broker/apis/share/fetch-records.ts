@@ -99,7 +99,7 @@ export async function fetchUntilDue(
           const partition = findSharePartition(target, context, dependencies);
           // Skip the partition if its share session has ended. If the fetch opened the partition now, nothing would ever close it.
           if (!share.sessions.isUsed({ groupId: member.groupId, ...target })) continue;
-          const opening = share.partitions.open(member, partition);
+          const opening = share.partitions.open(member.groupId, partition, member.backsOff);
           const opened = opening instanceof Promise ? await changes.openWithin(opening, startedAt + maxOpeningMs) : opening;
           if (opened === undefined) continue;
           changes.watch(partition, opened);

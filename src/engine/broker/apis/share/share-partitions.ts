@@ -12,7 +12,6 @@ import type { Partition } from '#replication';
 import { parseDuration } from '#text';
 import { idKey } from '#util';
 import type { DeadLetterTopics } from './dead-letter-topics.ts';
-import type { ShareGroupMember } from './fetch-records.ts';
 import { clientErrorOf, OpenSharePartition } from './open-share-partition.ts';
 import { RememberedWaits } from './remembered-waits.ts';
 import type { ShareStateClient } from './share-state-client.ts';
@@ -52,10 +51,11 @@ export class SharePartitions {
   /**
    * Opens a partition for a share group. Reads its state from the share coordinator.
    * @param partition a partition that this broker leads
+   * @param backsOff see `ShareGroupMember.backsOff`
    * @returns the partition itself if it is already open
    * @throws KafkaError
    */
-  open({ groupId, backsOff }: Omit<ShareGroupMember, 'memberId'>, partition: Partition): OpenSharePartition | Promise<OpenSharePartition> {
+  open(groupId: string, partition: Partition, backsOff: boolean): OpenSharePartition | Promise<OpenSharePartition> {
     const key = { groupId, topicId: partition.topicId, partition: partition.index };
     const name = nameOf(key);
     const { epoch: leaderEpoch } = partition.leader!;
