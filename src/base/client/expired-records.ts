@@ -1,11 +1,8 @@
 /** Finds records that retention would delete as soon as they are written. Restores, imports and seed records refuse them. */
-import { formatSetting } from '#text';
+import { findExceededRetention, type RetentionSettings } from '#text';
 import { commandLine } from '#util';
 import type { Cluster } from './cluster.ts';
 import { readTopicSettings } from './requests/settings.ts';
-
-/** The effective settings of a topic. */
-export type RetentionSettings = Pick<ReadonlyMap<string, string | null>, 'get'>;
 
 /** Younger records are not checked, so that a writer with current timestamps never waits for the topic's settings. */
 const minCheckedAgeMs = 5_000;
@@ -13,18 +10,6 @@ const kafkaDefaults = new Map([
   ['cleanup.policy', 'delete'],
   ['retention.ms', '604800000'],
 ]);
-
-/**
- * Whether retention deletes records with this timestamp.
- * @returns the exceeded limit, such as `retention.ms=60000 (1 min)`; undefined if the topic keeps the records
- */
-export function findExceededRetention(settings: RetentionSettings, timestampMs: number, nowMs: number): string | undefined {
-  const retentionMs = settings.get('retention.ms') ?? '-1';
-  // A negative timestamp means that the record has none. It then counts from the time at which it is written.
-  const isTooOld = Number(retentionMs) >= 0 && timestampMs >= 0 && nowMs - timestampMs > Number(retentionMs);
-  if (!isTooOld || !settings.get('cleanup.policy')?.includes('delete')) return undefined;
-  return `retention.ms=${formatSetting('retention.ms', retentionMs)}`;
-}
 
 /** Explains why a new record with this timestamp would be deleted at once. Returns undefined if the record stays. */
 export type ExpiryCheck = (timestamp: number | bigint | undefined) => string | undefined | Promise<string | undefined>;

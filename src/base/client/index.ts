@@ -16,7 +16,7 @@ export { diagnoseGroup, diagnoseListedGroups, findGroupsBehind } from './diagnos
 export { causeNames, type LagCause } from './diagnosis/facts.ts';
 export { judgeGroup } from './diagnosis/rules.ts';
 export { exactJson } from './exact-json.ts';
-export { adviseOnExpired, createExpiryCheck, type ExpiryCheck, findExceededRetention, type RetentionSettings } from './expired-records.ts';
+export { adviseOnExpired, createExpiryCheck, type ExpiryCheck } from './expired-records.ts';
 export { type DescribedGroup, describeGroup, describeGroupsOf, type GroupMember } from './groups/describe-groups.ts';
 export { type Lag, lagOf, UnreadRecordCache } from './groups/lag.ts';
 export {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { TickClock } from '#client/testing.ts';
+import { NodeClock } from '#platform';
 import { chooseKeptTopics, type ExpiryChoice } from './expired-topics.ts';
 
 const dayMs = 86_400_000;
@@ -12,7 +12,7 @@ function choose({ age = 0, days = [30], settings = {} }, choice: ExpiryChoice = 
   const partition = { topic: 'orders', topicId: 'id', partition: 0, logId: 1, startOffset: 0n, endOffset: 9n, bytes: 0 };
   const timeline = days.map((day) => ({ maxTimestamp: day < 0 ? -1n : BigInt(Math.round(timeMs - day * dayMs)), bytes: 100 }));
   const point = { timeMs, partitions: () => [partition], readTimeline: async () => timeline };
-  const clock = Object.assign(new TickClock(), { now: () => nowMs });
+  const clock = Object.assign(new NodeClock(), { now: () => nowMs });
   return chooseKeptTopics(point, () => new Map(Object.entries({ ...defaults, ...settings })), choice, clock);
 }
 

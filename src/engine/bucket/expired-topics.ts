@@ -1,6 +1,7 @@
 /** Finds the topics whose restored records retention would delete at once, and applies the user's choice. */
-import { findExceededRetention, type RetentionSettings } from '#client';
+
 import type { Clock } from '#platform';
+import { findExceededRetention, type RetentionSettings } from '#text';
 import { BucketError } from './errors.ts';
 import type { Extent } from './format.ts';
 import type { RestoredPartition, RestorePoint } from './restore-source.ts';

@@ -1,5 +1,6 @@
 import { isSystemTopic } from '#admin';
-import { alterSettings, type Cluster, findExceededRetention, findOffsetsOrThrow, readMetadata, readTopicSettings } from '#client';
+import { alterSettings, type Cluster, findOffsetsOrThrow, readMetadata, readTopicSettings } from '#client';
+import { findExceededRetention } from '#text';
 import { OptionError } from './option-error.ts';
 import type { ClusterOptions } from './options.ts';
 
