@@ -100,7 +100,12 @@ install_debian_programs_and_jars() {
   [ "$(uname)" != Linux ] || debian_package tini tini
   [ "$(uname)" != Linux ] || debian_package mmdebstrap mmdebstrap --no-install-recommends debian-archive-keyring distro-info-data
   [ "$(uname)" != Linux ] || debian_package wine wine --no-install-recommends wine64
+  # The console's tests open a CSV file, and use the browser's save dialog.
+  debian_package libreoffice-calc-nogui soffice --no-install-recommends
+  [ "$(uname)" != Linux ] || debian_package xvfb Xvfb --no-install-recommends
+  [ "$(uname)" != Linux ] || debian_package xdotool xdotool
 
+  install_jars dead-letters 'Spring Kafka and Kafka Connect'
   install_jars mirror-maker "MirrorMaker 2's jars"
   install_jars avro 'Apache Avro for Java'
   if [ -f .cache/avro/.installed ]; then

@@ -18,10 +18,14 @@ export class ConsoleBrowser implements AsyncDisposable {
     this.#browser = browser;
   }
 
-  static async launch(extraArguments: readonly string[] = []): Promise<ConsoleBrowser> {
-    return new ConsoleBrowser(
-      await chromium.launch({ executablePath: chromiumPath, args: [...chromiumArguments, ...extraArguments], handleSIGTERM: false }),
-    );
+  /** @param display an X display such as `:5`, on which the browser shows its windows. Default: headless */
+  static async launch(extraArguments: readonly string[] = [], display?: string): Promise<ConsoleBrowser> {
+    const headed = display !== undefined && {
+      headless: false,
+      env: { ...process.env, DISPLAY: display, DBUS_SESSION_BUS_ADDRESS: 'disabled:' },
+    };
+    const args = [...chromiumArguments, ...extraArguments];
+    return new ConsoleBrowser(await chromium.launch({ executablePath: chromiumPath, args, handleSIGTERM: false, ...headed }));
   }
 
   /**

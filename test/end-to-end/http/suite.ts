@@ -171,6 +171,17 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
       expect((await claimAll()).records).toMatchObject([{ value: 'long', deliveryCount: 2 }]);
     });
 
+    test('a copy writes each record to its partition once, even if the request is repeated', async () => {
+      const [topic, to] = [await createTopic(2), await createTopic(3)];
+      const record = { partition: 1, key: 'k', value: 'source', headers: [['trace', 'a']], timestamp: Date.now() - 60_000 };
+      await post(`/v1/topics/${topic}/records`, record);
+      const copy = async () => JSON.parse((await post(`/v1/topics/${topic}/records/copy`, { to })).body.trim().split('\n').at(-1));
+
+      expect(await copy()).toMatchObject({ copied: 1, complete: true });
+      expect(await copy()).toMatchObject({ copied: 0, complete: true });
+      expect((await get(`/v1/topics/${to}/records`)).body.records).toMatchObject([record]);
+    });
+
     test('dead letters go back to their partitions once, and those that cannot are skipped', async () => {
       const [topic, letters] = [await createTopic(2), await createTopic(1)];
       await post(`/v1/topics/${topic}/records`, { partition: 1, key: 'k', value: 'source', headers: { trace: 'a' } });

@@ -1551,7 +1551,7 @@ export interface RouteMethods {
   /**
    * Send dead letters back to their original topics.
    *
-   * Writes each dead letter to the topic and partition in its headers, with its original key, value and headers. All groups of that topic get the record again. The dead letters stay in their topic. The group `resend-of-TOPIC` remembers them, so a second request leaves them out. A request stops after its current transaction if the client disconnects, or with status 409 if another resend of the topic starts.
+   * Writes each dead letter to the topic and partition in its headers, with its original key, value and headers. All groups of that topic get the record again. The dead letters stay in their topic. The group `resend-of-TOPIC` remembers them, so a second request leaves them out. If another resend of the topic starts, the request stops with status 409.
    */
   resendDeadLetters(input: {
     topic: string;

@@ -23,7 +23,7 @@ export const resendRoute: Route = jsonRoute({
   description:
     'Writes each dead letter to the topic and partition in its headers, with its original key, value and headers. All groups of that topic ' +
     'get the record again. The dead letters stay in their topic. The group `resend-of-TOPIC` remembers them, so a second request leaves them out. ' +
-    'A request stops after its current transaction if the client disconnects, or with status 409 if another resend of the topic starts.',
+    'If another resend of the topic starts, the request stops with status 409.',
   query: Type.Object({ dryRun }),
   body: Type.Object(
     {
@@ -54,7 +54,7 @@ export const resendRoute: Route = jsonRoute({
     },
     { title: 'ResendResult' },
   ),
-  async handle({ params, query, body: { ranges, limit = maxLimit, again, allowedTopics } }, context, request) {
+  async handle({ params, query, body: { ranges, limit = maxLimit, again, allowedTopics } }, context) {
     authorize(context, 'read', { topic: params['topic']! });
     const result = await resendDeadLetters(context.cluster, await findExistingTopic(params['topic']!, context), {
       ranges: ranges?.map(({ partition, from, until }) => ({ partition, from: BigInt(from), until: BigInt(until) })),
@@ -62,7 +62,7 @@ export const resendRoute: Route = jsonRoute({
       again,
       allowedTopics,
       isDryRun: query.dryRun,
-      shouldContinue: () => !request.raw.socket.destroyed && !context.closing.aborted,
+      shouldContinue: () => !context.closing.aborted,
     });
     return {
       ...result,

@@ -5,7 +5,7 @@ import { decodePart, type ShownRecord } from '../shown-record.ts';
 /** Matches the start of a formula or an error value, also in full-width signs, and the characters that can hide such a start. */
 const specialStart = /^[\s\p{C}=+\-@#'＝＋－＠−]/u;
 /** The letters that a number, a date or a time can contain. */
-const typedLetters = /(?:jan|feb|ma[ry]|apr|ju[nl]|aug|sep|oct|nov|dec)[a-z]*|[ap]m|[etz]/gi;
+const typedLetters = /(?:jan|feb|ma[ry]|apr|ju[nl]|aug|sep|oct|nov|dec|mon|tue|wed|thu|fri|sat|sun)[a-z]*|[ap]m|[etz]/gi;
 const numberFormats = ['integer', 'long', 'double'];
 
 /** Returns the first row. Its byte order mark makes spreadsheets read the file as UTF-8. */
