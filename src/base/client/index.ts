@@ -22,6 +22,7 @@ export { type Lag, lagOf, UnreadRecordCache } from './groups/lag.ts';
 export {
   askCoordinators,
   countGroupMembers,
+  findForbiddenGroups,
   type GroupState,
   listAllGroups,
   listGroupStates,

@@ -7,11 +7,11 @@ import {
   countUnreadRecords,
   diagnoseGroup,
   diagnoseListedGroups,
+  findForbiddenGroups,
   listGroupStates,
   nameOf,
   overviewAsJson,
 } from '#client';
-import { findForbiddenGroups } from '#client/groups/list-groups.ts';
 import { matchRank, pageOf, pageParameters, pageProperties } from '../route/page.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { Int64, nullable, oneOf, text } from '../route/schemas.ts';

@@ -14,17 +14,18 @@ function createHealth(report: () => Promise<Problem[]>, { voters = [] as object[
   clock.monotonic = () => monotonic() + time.skippedMs;
   const brokers = [{ id: 1 }, { id: 2 }];
   const readReport = vi.fn(report);
+  const findController = vi.fn((): object => ({ state: 'found', id: controllerId }));
   const health = new ClusterHealth({
     clock,
     readReport,
     raft: { voters },
     hasGroups: () => false,
     cluster: () => ({ nodeId: 1, metadata: { brokers: { all: () => brokers, get: (id: number) => brokers[id - 1] } } }),
-    status: { findController: () => ({ state: 'found', id: controllerId }) },
+    status: { findController },
     local: { ofBroker: () => own, ofCluster: (silent: number[]) => silent.map((broker) => ({ kind: 'broker-down', broker })) },
   } as unknown as ClusterHealthOptions);
   const read = async (waitMs?: number) => (await health.read(waitMs)).problems;
-  return { read, readReport, brokers, time };
+  return { health, findController, read, readReport, brokers, time };
 }
 
 test('a broker reports the problems that only another broker knows', async () => {
@@ -36,6 +37,19 @@ test.each([
   { error: new KafkaError('INVALID_REQUEST', 'an older version has no such report'), kind: 'unknown' },
 ])('a broker whose health report fails counts as $kind if the error is $error.name', async ({ error, kind }) => {
   expect(await createHealth(() => Promise.reject(error)).read()).toMatchObject([{ kind, broker: 2 }]);
+});
+
+test.each([
+  { voters: 'respond', report: async () => [], controllerId: 1 },
+  { voters: 'are down', report: () => Promise.reject(new NetworkError('ECONNREFUSED', 'refused')), controllerId: null },
+])('if the other voters $voters during an election, the health check reports the controller $controllerId', async ({
+  report,
+  controllerId,
+}) => {
+  const { health, findController } = createHealth(report, { voters: [{ id: 1 }, { id: 2 }] });
+  findController.mockReturnValueOnce({ state: 'missing' });
+
+  expect(await health.read(60_000)).toMatchObject({ controllerId });
 });
 
 test('the health check also asks controller-only voters for a report', async () => {
