@@ -70,13 +70,6 @@ export interface ClusterOptions {
    * of its own.
    */
   readonly restore?: string | RestoreOptions;
-  /**
-   * Keeps the records of `restore` or `fromSnapshot` that are older than their retention, by setting `retention.ms=-1` for their topics.
-   * Without this option or {@link allowExpired}, such records fail the start.
-   */
-  readonly keepExpired?: boolean;
-  /** Lets retention delete such records. */
-  readonly allowExpired?: boolean;
   /** Startup timeout in milliseconds. Default 30,000. */
   readonly timeout?: number;
   /** Aborts the startup, or closes the running cluster. */
@@ -124,8 +117,6 @@ export const clusterOptionRules: Fields<ClusterOptions> = {
   ),
   fromSnapshot: text,
   restore: restoreRule,
-  keepExpired: flag,
-  allowExpired: flag,
   timeout: rule('more than 0 milliseconds', (value) => typeof value === 'number' && value > 0),
   signal: abortSignal,
 };

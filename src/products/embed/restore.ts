@@ -1,8 +1,7 @@
 import { type RestoreOptions as DirectoryOptions, RestoreError, type RestorePlan, restoreDirectories } from '#broker/restore/index.ts';
-import { Bucket, BucketError, decodeBucketKey, ExpiredRecordsError, RestoreSource } from '#bucket';
+import { Bucket, BucketError, decodeBucketKey, RestoreSource } from '#bucket';
 import { type ObjectStore, ObjectStoreError, openObjectStore } from '#platform';
 import { parseSetting } from '#text';
-import { expiryAdvice } from './expired-snapshot.ts';
 import { OptionError } from './option-error.ts';
 import type { ClusterOptions } from './options.ts';
 import { type RestoreOptions, timeOf } from './restore-options.ts';
@@ -23,13 +22,12 @@ export async function restoreBackup(
     const source = await RestoreSource.open(new Bucket({ store, key }, platform), { takesLease: false });
     const choice = { atMs: at === undefined ? undefined : timeOf(at) };
     const onPlan = ({ point }: RestorePlan) => void (point.isSecure && refuseStrangers(options));
-    const { signal, keepExpired, allowExpired, config = {} } = options;
+    const { signal, config = {} } = options;
     const properties = new Map(Object.entries(config).map(([name, value]) => [name, parseSetting(name, String(value)).value]));
-    const expiry = { keepExpired: keepExpired || undefined, allowExpired };
-    await restoreDirectories({ platform, source, choice, count: targets.length, targets, properties, ...expiry, signal, onPlan });
+    await restoreDirectories({ platform, source, choice, count: targets.length, targets, properties, keepExpired: true, signal, onPlan });
   } catch (error) {
     if (!(error instanceof RestoreError || error instanceof BucketError || error instanceof ObjectStoreError)) throw error;
-    throw new OptionError(`restore: ${error.message}.${error instanceof ExpiredRecordsError ? ` ${expiryAdvice}.` : ''}`);
+    throw new OptionError(`restore: ${error.message}.`);
   } finally {
     store?.close();
   }

@@ -29,9 +29,9 @@ import { ClientActivity } from './client-activity.ts';
 import { DirectCluster } from './direct-cluster.ts';
 import { EmbeddedBroker } from './embedded-broker.ts';
 import { EmptiedTopics } from './emptied-topics.ts';
-import { checkSnapshotExpiry } from './expired-snapshot.ts';
 import { FaultInjector } from './faults.ts';
 import { type ClusterParts, KafkaCluster } from './kafka-cluster.ts';
+import { keepExpiredRecords } from './keep-expired.ts';
 import { OptionError } from './option-error.ts';
 import { type ClusterOptions, checkOptions } from './options.ts';
 import { readSetUp } from './read-set-up.ts';
@@ -81,7 +81,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<KafkaC
     }
     checkSecureData(parts.data, options);
     await startBrokers(brokers, parts, description, options, clock.monotonic());
-    if (manifest !== undefined) await checkSnapshotExpiry(parts.direct, options);
+    if (manifest !== undefined) await keepExpiredRecords(parts.direct);
     const started = cluster;
     options.signal?.addEventListener('abort', () => void started.close(), { once: true });
     return cluster;

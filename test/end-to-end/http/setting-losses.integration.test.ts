@@ -17,7 +17,6 @@ beforeAll(async () => {
     await api.createTopic({ name, partitions: 1, config });
     await api.writeRecords({
       topic: name,
-      allowExpired: true,
       records: [30, 20, 0].map((hours) => ({ key: 'a', value: 1, timestamp: Date.now() - hours * hourMs })),
     });
   }

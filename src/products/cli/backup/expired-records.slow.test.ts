@@ -40,15 +40,11 @@ async function countAfterRetention(cluster: KafkaCluster, topic = 'orders'): Pro
 }
 
 const choices = [
-  { flag: '--keep-expired', options: { keepExpired: true }, left: 1 },
-  { flag: '--allow-expired', options: { allowExpired: true }, left: 0 },
+  { flag: '--keep-expired', left: 1 },
+  { flag: '--allow-expired', left: 0 },
 ];
 
-describe.each(choices)('without a choice, expired records fail a restore, and with $flag, $left of them stay', ({
-  flag,
-  options,
-  left,
-}) => {
+describe.each(choices)('without a choice, expired records fail a restore, and with $flag, $left of them stay', ({ flag, left }) => {
   test('of a cluster', async () => {
     const directory = join(root, flag);
     const restore = ['restore', `--bucket=${bucket}`, '--count=1', `--data=${directory}`];
@@ -73,25 +69,23 @@ describe.each(choices)('without a choice, expired records fail a restore, and wi
     expect(await runInProcess([...restore, flag])).toMatchObject({ code: 0 });
     expect(await countAfterRetention(cluster, 'copy')).toBe(left);
   });
+});
 
-  test('into a test cluster', async () => {
-    await expect(startCluster({ restore: bucket })).rejects.toThrow(`orders has ${limit}. To keep the records, add keepExpired`);
+test('a test cluster keeps the expired records of a backup', async () => {
+  await using cluster = await startCluster({ restore: bucket });
 
-    await using cluster = await startCluster({ restore: bucket, ...options });
-    expect(await countAfterRetention(cluster)).toBe(left);
-  });
+  expect(await countAfterRetention(cluster)).toBe(1);
+});
 
-  test('of a snapshot', async () => {
-    const fromSnapshot = join(root, `snapshot${flag}`);
-    await using first = await startCluster({ topics: { orders: 2, young: { records: ['new'] } } });
-    await first.produce('orders', { value: 'old', timestamp: monthAgo });
-    await first.snapshot(fromSnapshot);
+test('a test cluster keeps the expired records of a snapshot', async () => {
+  const fromSnapshot = join(root, 'snapshot');
+  await using first = await startCluster({ topics: { orders: 2, young: { records: ['new'] } } });
+  await first.produce('orders', { value: 'old', timestamp: monthAgo });
+  await first.snapshot(fromSnapshot);
 
-    await expect(startCluster({ fromSnapshot })).rejects.toThrow(`at once: orders has ${limit}.`);
+  await using cluster = await startCluster({ fromSnapshot });
 
-    await using cluster = await startCluster({ fromSnapshot, ...options });
-    expect(await countAfterRetention(cluster)).toBe(left);
-  });
+  expect(await countAfterRetention(cluster)).toBe(1);
 });
 
 test('a restore needs no choice if the new cluster or the existing topic keeps the records', async () => {
@@ -167,17 +161,22 @@ describe('an import of a record that is a month old', () => {
   });
 
   test.each([
-    { type: 'application/json', query: '', body: `[{"value":"new"},${line}]` },
-    { type: 'application/x-ndjson', query: '', body: line },
-    { type: 'text/plain', query: `timestamp=${monthAgo}&`, body: 'old' },
-  ])('is refused over HTTP as $type, unless the request allows it', async ({ type, query, body }) => {
+    { type: 'application/json', body: `[{"value":"new"},${JSON.stringify({ ...JSON.parse(line), offset: 7 })}]` },
+    { type: 'application/x-ndjson', body: line },
+  ])('is refused over HTTP as $type, unless the request allows it', async ({ type, body }) => {
     const before = await cluster.records('http');
 
-    const refused = await post(`http/records?${query}`, type, body);
+    const refused = await post('http/records', type, body);
 
     expect([refused.status, await refused.text()]).toEqual([400, expect.stringContaining(limit)]);
     expect(await cluster.records('http')).toEqual(before);
-    expect((await post(`http/records?${query}allowExpired=true`, type, body)).status).toBe(200);
+    expect((await post('http/records?allowExpired=true', type, body)).status).toBe(200);
+  });
+
+  test('is written over HTTP if it is not part of an import, unless the request forbids that', async () => {
+    const write = (query: string) => post(`http/records?timestamp=${monthAgo}${query}`, 'text/plain', 'old');
+
+    expect([(await write('')).status, (await write('&allowExpired=false')).status]).toEqual([200, 400]);
   });
 
   test('is refused by `topic copy` only if the target keeps less than the source, until the user allows it', async () => {

@@ -132,7 +132,9 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
   });
 
   test('`produce` writes keys, tombstones and headers, and `consume` selects records by offset, count and time', async () => {
-    await run('a:1\nb:\nplain\n', 'produce', '-t', 'typed', '-K', ':', '-Z', '-H', 'x=y', '-p', '1', '--timestamp=5000', '-z', 'zstd');
+    const flags = ['-t', 'typed', '-Z', '-H', 'x=y', '-p', '1', '--timestamp=5000', '--allow-expired', '-z', 'zstd'];
+    await run('a:1\nb:\n', 'produce', '-K', ':', ...flags);
+    await run('plain\n', 'produce', ...flags);
 
     const format = ['-f', '%p %o %k=%v %h %T\\n', '--null=NULL'];
     expect((await run('', 'consume', 'typed', '-e', ...format)).output).toBe(

@@ -1308,7 +1308,7 @@ export interface RouteMethods {
     timestamp?: number;
     /** Header for records without headers, as `name:value` */
     header?: string | string[];
-    /** Also write records that are older than the topic's `retention.ms`, and so are deleted at once */
+    /** Also write records that are older than the topic's `retention.ms`, and so are deleted at once. Default: false for NDJSON, and for exported records, which have an `offset` */
     allowExpired?: boolean;
     /** `false` writes JSON and text as they are. `true` requires a schema, and also encodes records that have an `offset` */
     encode?: boolean;
@@ -1344,7 +1344,7 @@ export interface RouteMethods {
     timestamp?: number;
     /** Header for records without headers, as `name:value` */
     header?: string | string[];
-    /** Also write records that are older than the topic's `retention.ms`, and so are deleted at once */
+    /** Also write records that are older than the topic's `retention.ms`, and so are deleted at once. Default: false for NDJSON, and for exported records, which have an `offset` */
     allowExpired?: boolean;
     /** `false` writes JSON and text as they are. `true` requires a schema, and also encodes records that have an `offset` */
     encode?: boolean;

@@ -41,7 +41,8 @@ export type EncodingQuery = { readonly encode?: boolean } & { readonly [Name in 
 export class RequestEncoder {
   readonly #encoder: RecordEncoder;
   readonly #context: RouteContext;
-  readonly #expiryCheck: ExpiryCheck | undefined;
+  readonly #expiryCheck: ExpiryCheck;
+  readonly #allowsExpired: boolean | undefined;
   /** Memory of the records that were encoded since the last {@link takeMemory}. */
   #bytes = 0;
   #addedBytes = 0;
@@ -49,7 +50,8 @@ export class RequestEncoder {
   /** @throws HttpProblem 400 */
   constructor(topic: string, query: EncodingQuery & { readonly allowExpired?: boolean }, context: RouteContext) {
     this.#context = context;
-    this.#expiryCheck = query.allowExpired ? undefined : context.producer.createExpiryCheck(topic);
+    this.#expiryCheck = context.producer.createExpiryCheck(topic);
+    this.#allowsExpired = query.allowExpired;
     const options = { topic, encode: query.encode, key: choiceOf('key', query), value: choiceOf('value', query) };
     this.#encoder = new RecordEncoder(schemaAccessOf(context), options);
   }
@@ -71,9 +73,13 @@ export class RequestEncoder {
     }
   }
 
-  /** @throws HttpProblem 400 if retention would delete a record with this timestamp at once */
-  *checkTimestamp(timestamp: ParsedRecord['timestamp']): Task<void> {
-    const problem = yield* wait(this.#expiryCheck?.(timestamp));
+  /**
+   * Checks an imported record. Other records may have any timestamp by default, like those of Kafka's producers.
+   * @throws HttpProblem 400 if retention would delete the record at once
+   */
+  *checkTimestamp({ timestamp, sourceOffset }: ParsedRecord, isImport = sourceOffset !== undefined): Task<void> {
+    if (this.#allowsExpired ?? !isImport) return;
+    const problem = yield* wait(this.#expiryCheck(timestamp));
     if (problem === undefined) return;
     const hint = 'To write it anyway, add allowExpired=true.';
     throw new HttpProblem(400, 'INVALID_TIMESTAMP', `${problem}. Raise that setting, or omit the timestamp.`, { details: { hint } });

@@ -209,7 +209,7 @@ export class RecordUpload {
         if (line.trim() !== '') {
           parsedBytes += finishSteps(measureJson(line, {})).parsedBytes;
           const record = parseLine(line, parts);
-          if (record.timestamp !== undefined) yield* encoder.checkTimestamp(record.timestamp);
+          if (record.timestamp !== undefined) yield* encoder.checkTimestamp(record, true);
           writes.add(record.json === undefined ? record : yield* encoder.encode(record, this.#recordCount));
           this.#recordCount++;
         }

@@ -141,10 +141,7 @@ describe('records that the leader rejects', () => {
 
 describe('POST /v1/topics/{topic}/records', () => {
   test('a record is written with its key, headers and timestamp', async () => {
-    const { status, body } = await post(
-      { key: 'a', value: { id: 5 }, headers: { trace: 'x' }, timestamp: 1000 },
-      { url: `${url}?allowExpired=true` },
-    );
+    const { status, body } = await post({ key: 'a', value: { id: 5 }, headers: { trace: 'x' }, timestamp: 1000 });
 
     expect([status, body]).toEqual([200, { partition: 0, offset: 0 }]);
     expect(written()).toEqual([
@@ -195,7 +192,7 @@ describe('POST /v1/topics/{topic}/records', () => {
     { type: 'image/png', body: Buffer.from([0x89, 0x50]) },
     { type: 'application/x-www-form-urlencoded', body: 'hello' },
   ])('a request body with the content type $type is stored as the value of one record', async ({ type, body }) => {
-    const query = '?key=a&timestamp=5&allowExpired=true&header=trace:x&header=trace:%20y';
+    const query = '?key=a&timestamp=5&header=trace:x&header=trace:%20y';
 
     expect((await post(body, { url: url + query, headers: { 'content-type': type } })).status).toBe(200);
 

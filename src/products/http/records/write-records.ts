@@ -121,7 +121,7 @@ function* addRecords(text: string, writes: RecordWrites, defaults: RecordDefault
     for (const records of recordJson.parseRecords(text, parts)) {
       for (const parsed of records) {
         const record = defaults === undefined ? parsed : withDefaults(parsed, defaults, parts.key);
-        if (record.timestamp !== undefined) yield* encoder.checkTimestamp(record.timestamp);
+        if (record.timestamp !== undefined) yield* encoder.checkTimestamp(record);
         writes.add(record.json === undefined ? record : yield* encoder.encode(record, writes.count));
       }
       yield;
@@ -136,7 +136,7 @@ function* addRecords(text: string, writes: RecordWrites, defaults: RecordDefault
 
 /** Encodes a record whose value is the raw request body. The body and the key are treated as JSON only if the client chooses a schema. */
 function* encodeRawRecord(record: ParsedRecord & { value: Buffer }, encoder: RequestEncoder): Task<ParsedRecord> {
-  yield* encoder.checkTimestamp(record.timestamp);
+  yield* encoder.checkTimestamp(record);
   if (!encoder.isChosen('value') && !encoder.isChosen('key')) return record;
   yield* encoder.findSchemas();
   const value = encoder.isChosen('value') ? asGivenText(Buffer.from(decodeBody(record.value))) : undefined;

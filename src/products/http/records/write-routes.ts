@@ -82,7 +82,10 @@ export const writeRecordRoutes: readonly Route[] = [
         Type.Array(text('data'), { maxItems: 100, description: 'Header for records without headers, as `name:value`' }),
       ),
       allowExpired: Type.Optional(
-        Type.Boolean({ description: "Also write records that are older than the topic's `retention.ms`, and so are deleted at once" }),
+        Type.Boolean({
+          description:
+            "Also write records that are older than the topic's `retention.ms`, and so are deleted at once. Default: false for NDJSON, and for exported records, which have an `offset`",
+        }),
       ),
       ...encodingParameters,
     }),
