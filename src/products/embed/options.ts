@@ -6,7 +6,6 @@ import {
   abortSignal,
   checkedElsewhere,
   type Fields,
-  flag,
   hasMethods,
   integer,
   mapOf,
