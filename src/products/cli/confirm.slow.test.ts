@@ -103,10 +103,12 @@ test('`topic empty` deletes the records that existed before its confirmation pro
 test.each(['delete', 'empty'])('`topic %s` spares a topic that replaces the shown one during the question', {
   timeout: 60_000,
 }, async (verb) => {
+  await run(`topic create replaced-${verb}`);
   await runWithInput(`produce replaced-${verb}`, 'old\n');
 
   const result = await answer(`topic ${verb} replaced-${verb}`, 'y\r', async () => {
     await run(`topic delete replaced-${verb}`);
+    await run(`topic create replaced-${verb}`);
     await runWithInput(`produce replaced-${verb}`, 'new\n');
   });
 

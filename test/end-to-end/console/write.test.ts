@@ -85,7 +85,7 @@ test.skipIf(!hasChromium)('after an error, the form writes only the records that
   await createTopic('retried');
   const page = await openRecords('retried');
   let requests = 0;
-  await page.route('**/v1/topics/retried/records', async (route) => {
+  await page.route(/\/v1\/topics\/retried\/records\?allowExpired/, async (route) => {
     const problem = { status: 500, code: 'UNKNOWN_SERVER_ERROR', detail: 'The disk is full.' };
     if (++requests === 2) await route.fulfill({ status: 500, contentType: 'application/problem+json', body: JSON.stringify(problem) });
     else await route.continue();
@@ -121,7 +121,8 @@ test.skipIf(!hasChromium)('a dead letter is resent to the original topic named i
   await page.getByRole('dialog').getByRole('button', { name: 'Resend' }).click();
   await page.getByText('Resent 1 dead letter.').waitFor();
 
-  expect(await readRecords('payments')).toEqual([{ key: 'a', value, headers: [['trace', 't1']] }]);
+  // Readers see the record once the broker has written the commit marker, which follows the response.
+  await expect.poll(() => readRecords('payments'), { timeout: 30_000 }).toEqual([{ key: 'a', value, headers: [['trace', 't1']] }]);
 });
 
 test.skipIf(!hasChromium)('the page of a share group resends all of its dead letters, and only once', async () => {

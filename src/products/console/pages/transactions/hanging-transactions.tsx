@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { api, useLoad } from '../../api.ts';
 import { type Column, DataTable } from '../../components/data-table.tsx';
 import { Dialog, type Submit } from '../../components/dialog.tsx';
+import { isForbidden } from '../../components/load-result.tsx';
 import { openDialog } from '../../components/open-dialog.tsx';
 import { notify } from '../../components/toasts.tsx';
 import { formatCount, formatCountOf } from '../../format.ts';
@@ -54,7 +55,12 @@ export function HangingTransactions(): JSX.Element {
   };
   return (
     <>
-      {error !== undefined && <p class="notice">The search for hanging transactions has failed. {error.message}</p>}
+      {error !== undefined && (
+        <p class="notice">
+          {isForbidden(error) ? 'You may not search for hanging transactions.' : 'The search for hanging transactions has failed.'}{' '}
+          {error.message}
+        </p>
+      )}
       {unchecked.length > 0 && (
         <p class="notice">
           The search for hanging transactions has skipped {formatCountOf(unchecked.length, 'partition')}. First reason:{' '}
