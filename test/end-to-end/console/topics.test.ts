@@ -152,7 +152,7 @@ describe.skipIf(!hasChromium)('topics in the web console', { timeout: 120_000 },
 
     await page.getByRole('button', { name: 'Clone' }).click();
     await page.getByLabel('Name').fill(longName);
-    await page.getByLabel('Copy the 11 records').check();
+    await page.getByLabel('Copy the records').check();
     await page.getByRole('button', { name: 'Create topic' }).click();
     await page.getByRole('heading', { name: longName, exact: true }).waitFor();
     expect(await api.getTopic({ topic: longName })).toMatchObject({ partitions: 3 });

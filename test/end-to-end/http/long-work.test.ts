@@ -1,7 +1,7 @@
 /** Resends and copies that overlap, stop or fail. Records are counted as a read_uncommitted consumer gets them, with the aborted ones. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { resendDeadLetters } from '#admin';
-import { type Cluster, ClusterWithTimeouts, describeTransaction, readMetadata } from '#client';
+import { type Cluster, ClusterWithTimeouts, readMetadata } from '#client';
 import { type CopyProgress, createClient, type KafkaHttp } from '#http/client/index.ts';
 import { copyRecords, startCopy } from '#migrate/copy/index.ts';
 import { KafkaError } from '#protocol';
@@ -27,13 +27,13 @@ async function valuesOf(topic: string, isolation: 'read_committed' | 'read_uncom
 }
 
 /** Returns a view of the cluster that calls `intercept` before each request, with the number of requests of that API so far. */
-function intercepted(intercept: (name: string, count: number) => unknown): Cluster {
+function intercepted(intercept: (name: string, count: number) => unknown, inner = cluster): Cluster {
   const counts = new Map<string, number>();
-  const view: Cluster = new ClusterWithTimeouts(cluster, 30_000);
+  const view: Cluster = new ClusterWithTimeouts(inner, 30_000);
   view.send = async (to, kind, request, options) => {
     counts.set(kind.name, (counts.get(kind.name) ?? 0) + 1);
     await intercept(kind.name, counts.get(kind.name)!);
-    return cluster.send(to, kind, request, options);
+    return inner.send(to, kind, request, options);
   };
   return view;
 }
@@ -50,17 +50,18 @@ async function createLetters(name: string, count: number) {
 test('a resend on another broker takes over between two transactions, so that no consumer gets a dead letter twice', async () => {
   const request = await createLetters('overlap', 350);
   let second: Promise<unknown> | undefined;
-  const slow = intercepted(async (name, count) => {
+  const topic = await findTopic(request.topic);
+  // The first resend keeps its second transaction open until the other one either waits for it, or has fenced it and reads the progress.
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const hasArrived = (name: string, count: number) => name === 'OffsetFetch' || (name === 'DescribeTransactions' && count === 2);
+  const other = intercepted((name, count) => hasArrived(name, count) && resolve(), brokers.brokers[2]!.cluster);
+  const slow = intercepted((name, count) => {
     if (name !== 'EndTxn' || count !== 2) return;
-    const epoch = async () => (await describeTransaction(cluster, 'resend-of-overlap.dlq:turn')).producerEpoch;
-    const before = await epoch();
-    second = api.resendDeadLetters(request);
-    await expect.poll(epoch, { interval: 5 }).toBeGreaterThan(before);
+    second = resendDeadLetters(other, topic, request);
+    return promise;
   });
 
-  await expect(resendDeadLetters(slow, await findTopic(request.topic), request)).rejects.toThrow(
-    'another resend of overlap.dlq has started',
-  );
+  await expect(resendDeadLetters(slow, topic, request)).rejects.toThrow('another resend of overlap.dlq has started');
 
   expect(await second).toMatchObject({ resent: [{ records: 150 }], resentBefore: 200, remaining: [] });
   expect(await valuesOf('overlap')).toEqual(numbers(350));

@@ -128,8 +128,8 @@ test.each([
   await using directory = await mkdtempDisposable(join(tmpdir(), 'dead-letters-'));
   const login = join(directory.path, 'admin.properties');
   await writeFile(login, 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\nsasl.username=admin\nsasl.password=secret\n');
-  const words = command!.replace('NAME', 'mallory').replaceAll("'", '').split(' ');
-  const program = runCommand([...words, '-b', cluster.bootstrap, `--command-config=${login}`]);
+  const words = command!.replace('NAME', 'mallory').replace('HOST:PORT', cluster.bootstrap).replaceAll("'", '').split(' ');
+  const program = runCommand([...words, `--command-config=${login}`]);
   expect(await program.ended, program.errors).toBe(0);
 
   expect(await request()).toEqual({ status: 200, text: expect.not.stringContaining('"error"') });

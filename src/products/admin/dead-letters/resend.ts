@@ -97,7 +97,7 @@ export async function resendDeadLetters(cluster: Cluster, topic: KnownTopic, opt
         `this resend has stopped, because another resend of ${topic.name} has started or its transaction has ended. Resend again for the dead letters that remain`,
       );
     if (error.errorName !== 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED') throw error;
-    const command = commandLine`acl add --user=NAME --allow=write --transactional-id=${`${resendGroupOf(topic.name)}*`}`;
+    const command = commandLine`acl add --user=NAME --allow=write --transactional-id=${`${resendGroupOf(topic.name)}*`} --bootstrap-server=HOST:PORT`;
     throw new KafkaError(error.errorName, `a resend needs WRITE on its transactional ids. An administrator can allow it with "${command}"`);
   }
 }

@@ -108,6 +108,6 @@ function explain(error: Error, to: string): Error {
   if (isFenced(error)) return failed(`Another copy to ${to} has started, or the transaction of this one has ended. Continue the copy.`);
   if (!error.errorName.endsWith('_AUTHORIZATION_FAILED')) return error;
   const name = copyGroupOf(to);
-  const command = commandLine`acl add --user=NAME --producer --consumer --topic=${to} --group=${name} --transactional-id=${name}`;
+  const command = commandLine`acl add --user=NAME --producer --consumer --topic=${to} --group=${name} --transactional-id=${name} --bootstrap-server=HOST:PORT`;
   return new KafkaError(error.errorName, `${error.message}. An administrator can allow the copy with "${command}"`);
 }

@@ -119,7 +119,7 @@ export function CreateTopic({ original, onCreated }: CreateTopicProps): JSX.Elem
       </div>
       {original !== undefined && Number(original.records) > 0 && (
         <Choice
-          label={`Copy the ${formatCountOf(Number(original.records), 'record')} with keys, values${settings['message.timestamp.type'] === 'LogAppendTime' ? ' and headers' : ', headers and timestamps'}. They get new offsets. Later records and the offsets of groups are not copied.`}
+          label={`Copy the records with keys, values${settings['message.timestamp.type'] === 'LogAppendTime' ? ' and headers' : ', headers and timestamps'}. They get new offsets. Later records and the offsets of groups are not copied.`}
           isChosen={copiesRecords}
           onChange={setCopiesRecords}
         />
