@@ -48,6 +48,7 @@ describe.skipIf(!hasChromium)('the pages of the console', { timeout: 400_000 }, 
 
   beforeAll(async () => {
     cluster = await startCluster({
+      brokers: 3,
       topics: { orders: { partitions: 1 } },
       security: {
         users: { admin: 'secret', nobody: 'secret', watcher: 'secret' },
