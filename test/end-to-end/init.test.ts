@@ -120,6 +120,19 @@ test('seed records do not return after they were deleted, or after the topic got
   expect(await endsOf('expired')).toEqual([30n, 30n, 0n]);
 });
 
+test('a seed record can be added after an earlier one has become older than the retention', async () => {
+  const written = [{ value: 'old', timestamp: Date.UTC(2020, 0) }, 'young'];
+  await apply({ topics: { aged: { partitions: 1, config: { 'retention.ms': -1 }, records: written } } });
+  await alterSettings(cluster, { kind: 'topic', name: 'aged' }, { 'retention.ms': null });
+  await expect
+    .poll(() => describeSettings(cluster, { kind: 'topic', name: 'aged' }))
+    .not.toContainEqual(expect.objectContaining({ name: 'retention.ms', value: '-1' }));
+
+  await apply({ topics: { aged: { records: [...written, 'added'] } } });
+
+  expect(await valuesOf('aged')).toEqual([['old', 'young', 'added']]);
+});
+
 test('a topic that already has other records gets no seed records, and causes a warning', async () => {
   await apply({ topics: { used: { records: ['other'] } } });
 

@@ -49,7 +49,9 @@ export async function seedTopic(cluster: Cluster, { name, records, place }: Desc
       throw new InitError([place.at('records').describe(undefined, `the topic has no partition ${missing}`, 'Add partitions')]);
     const seeds = ends.map((_, partition) => byPartition.get(partition) ?? []);
     if (!(await endsWithSeeds(cluster, topic, seeds, ends))) return false;
-    if (!isEmptied) await refuseExpired(cluster, { name, records, place });
+    // Check only the records that are not written yet. The others may have aged since an earlier start.
+    const unwritten = seeds.flatMap((own, partition) => own.slice(ends[partition]));
+    if (!isEmptied) await refuseExpired(cluster, { name, records: unwritten, place });
     const settings = await describeSettings(cluster, { kind: 'topic', name });
     // Use at most half of `max.message.bytes`, because the size of a batch is only estimated.
     const batchBytes = Math.min(maxBatchBytes, Number(settings.find(({ name }) => name === 'max.message.bytes')!.value) / 2);
