@@ -169,6 +169,10 @@ test.each([
   ['topics: { a: { records: [{ value: 0123e4 }] } }', '1:35: YAML would change this number'],
   ['topics: { a: { records: [{ value: { price: 12,50 } }] } }', '1:47: this key has no value'],
   ['topics: { a: { records: [{ value: { name: Null } }] } }', '1:43: YAML would change this word to null'],
+  ['topics: { a: { records: [{ value: TRUE }] } }', '1:35: YAML would change this word to true'],
+  ['%YAML 1.1\n---\ntopics: { a: { records: [{ value: { country: NO } }] } }', '3:46: YAML would change this word to false'],
+  ['topics: { a: { records: [{ value: &nbsp; hello }] } }', 'YAML would drop the word that starts with &'],
+  ['users: { alice: &my secret }', 'YAML would drop the word that starts with &'],
   ['topics:\n  a:\n    records:\n      - value: order #5\n', '4:16: YAML would drop the text from # on'],
   ['topics:\n  a:\n    records:\n      - value: #ff0000\n', '4:16: YAML would drop the text from # on'],
   ['topics: { a: { records: [{ value: a, timestamp: 1795595400 }] } }', '1795595400 is in 1970. Write 1795595400000'],
@@ -192,4 +196,10 @@ test('seed records may have comments, quotes and dates', async () => {
     ['0x1 #5', Date.UTC(2126, 10, 25, 8, 30)],
     ['b', undefined],
   ]);
+});
+
+test('a topic named users may have comments, and its records may have anchors', async () => {
+  const { topics } = await read('topics:\n  users:\n    partitions: 1 #one\n    records: [{ value: &same true }, { value: *same }]\n');
+
+  expect(topics[0]!.records.map(({ value }) => String(value))).toEqual(['true', 'true']);
 });

@@ -44,12 +44,16 @@ function prepare({ visit, isPair, isScalar }: Yaml, document: Document): { offse
     offset: pos[0],
     problem: `invalid YAML: ${explanations[code] ?? message}`,
   }));
-  const isData = (path: readonly unknown[]) =>
-    path.some((step) => isPair(step) && isScalar(step.key) && (step.key.value === 'records' || step.key.value === 'users'));
+  const isData = (path: readonly unknown[]) => {
+    const keys = path.flatMap((step) => (isPair(step) && isScalar(step.key) ? step.key.value : []));
+    return keys[0] === 'users' || keys[2] === 'records';
+  };
+  const usedAnchors = new Set<string>();
+  visit(document, { Alias: (_, { source }) => void usedAnchors.add(source) });
   visit(document, {
     Scalar(_, node, path) {
       const { value, source = '' } = node;
-      const problem = findChange(node, isData(path));
+      const problem = findChange(node, isData(path), usedAnchors);
       if (problem !== undefined) errors.push({ offset: node.range![0], problem });
       else if (typeof value === 'number' && String(value) !== source) node.value = new ExactNumber(source);
     },
@@ -68,13 +72,19 @@ function prepare({ visit, isPair, isScalar }: Yaml, document: Document): { offse
 }
 
 /** Says how YAML would change a value without quotes. @param isData whether the value is part of a record or a user */
-function findChange({ type, value, source = '', comment }: Scalar, isData: boolean): string | undefined {
+function findChange(
+  { type, value, source = '', comment, anchor }: Scalar,
+  isData: boolean,
+  usedAnchors: ReadonlySet<string>,
+): string | undefined {
   // A zip code or phone number would lose its leading 0 or +, an address such as 0x7f... its digits, and .inf would become null.
   if (typeof value === 'number' && !jsonNumber.test(source))
     return 'YAML would change this number. Put it in quotes, or write it as in JSON';
   if (!isData || type !== 'PLAIN') return undefined;
   if (/^[^\s#]/.test(comment ?? '')) return 'YAML would drop the text from # on. Put the value in quotes, or start a comment with "# "';
-  return value === null && /^N/.test(source) ? 'YAML would change this word to null. Put it in quotes, or write null' : undefined;
+  if (anchor !== undefined && !usedAnchors.has(anchor)) return 'YAML would drop the word that starts with &. Put the value in quotes';
+  const isChanged = value === null ? /^N/.test(source) : typeof value === 'boolean' && source !== String(value);
+  return isChanged ? `YAML would change this word to ${value}. Put it in quotes, or write ${value}` : undefined;
 }
 
 /** Replacements for those messages of the YAML library that suggest no fix. */
