@@ -27,6 +27,7 @@ describe('on a topic with a schema, produce', { timeout: 60_000 }, () => {
     { kind: 'a line in Windows-1252', input: latin1, flags: [], says: 'UTF-8' },
     { kind: 'a file in Windows-1252', input: latin1, flags: ['--input=raw', '--encode'], says: 'not UTF-8' },
     { kind: 'UTF-16 that starts like a schema id', input: Buffer.from('{"name":""}', 'utf16le').swap16(), flags: [], says: 'error' },
+    { kind: 'UTF-16 without a byte order mark', input: Buffer.from('Jo', 'utf16le'), flags: [], says: 'not UTF-8' },
   ])('refuses $kind', async ({ input, flags, says }) => {
     expect(await produce(input, ...flags)).toEqual({ code: 2, errors: expect.stringContaining(says), values: [] });
   });

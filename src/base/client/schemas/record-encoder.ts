@@ -127,7 +127,8 @@ export class RecordEncoder {
   *#encodeWithOwnSchema(record: ParsedRecord, part: RecordPart, given: GivenJson): Task<ParsedRecord> {
     const { id, version, message } = this.#options[part];
     const access = this.#access;
-    if (given.isText && !isUtf8(record[part] as Buffer))
+    // NUL bytes are valid UTF-8, but in a line of text they mean UTF-16.
+    if (given.isText && (!isUtf8(record[part] as Buffer) || given.text.includes('\0')))
       throw new SchemaMismatch(part, this.#schemas[part]!, new PayloadError('', 'expected text, but found bytes that are not UTF-8'));
     function* encodeWith(codec: Codec) {
       return withPayload(
