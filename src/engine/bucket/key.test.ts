@@ -16,7 +16,14 @@ test.each([
   expect(decodeBucketKey(bytes)).toEqual(key);
 });
 
+const uuids = '123e4567-e89b-42d3-a456-426614174000\n923e4567-e89b-42d3-a456-426614174abc\n';
+
+test('a key of two UUIDs is read as base64', () => {
+  expect(decodeBucketKey(Buffer.from(uuids))).toEqual(Buffer.from(uuids, 'base64'));
+});
+
 test.each([
+  { mistake: 'a missing digit of a UUID', bytes: Buffer.from(uuids.slice(1)) },
   { mistake: 'a missing hex digit', bytes: Buffer.from(hex.slice(1)) },
   { mistake: 'the letter O in hex', bytes: Buffer.from(`O${hex.slice(1)}`) },
   { mistake: 'a missing character of base64', bytes: Buffer.from(base64.slice(1)) },

@@ -18,7 +18,8 @@ function decode(bytes: Buffer): Buffer | undefined {
       .decode(bytes)
       .trim()
       .replaceAll(/[ \t]*[\r\n]/g, '');
-    if (isMostly(/[\da-f]/gi, text)) return /^([\da-f]{2})*$/i.test(text) ? Buffer.from(text, 'hex') : undefined;
+    const isUuids = /^([\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12})+$/i.test(text);
+    if (!isUuids && isMostly(/[\da-f]/gi, text)) return /^([\da-f]{2})*$/i.test(text) ? Buffer.from(text, 'hex') : undefined;
     const isBase64 = /^[\w+/-]+={0,2}$/.test(text) && (text.length % 4 === 0 || !text.endsWith('='));
     return isBase64 ? Buffer.from(text, 'base64') : undefined;
   }
