@@ -50,4 +50,4 @@ export { formatLastingSuperUsers, recordedSuperUsers, SuperUsers, unconfirmedAdm
 export { keyStoreVersions, readClientTls, type SettingReader } from './tls/key-stores.ts';
 export { parsePrincipalMapping } from './tls/principal-mapping.ts';
 export { explainTlsFault, readServerTls } from './tls/server-tls.ts';
-export { explainUnusableUserName, explainUselessAcl, type Mistake } from './usable-access.ts';
+export { explainImpossibleUser, explainUnusableUserName, explainUselessAcl, type Mistake } from './usable-access.ts';

@@ -51,7 +51,7 @@ export function explainUnusableUserName(name: string): Mistake | undefined {
 }
 
 /** The rules for all users. The name in a token may contain colons, and the subject of a certificate also commas and asterisks. */
-function explainImpossibleUser(name: string, listFix: string): Mistake | undefined {
+export function explainImpossibleUser(name: string, listFix: string): Mistake | undefined {
   if (name.trim() === '') return { problem: 'a user name must not be empty', fix: 'Give a name' };
   if (/^\s|\s$|[\p{Cc}\u200b\u2060]/u.test(name))
     return { problem: 'the user name starts or ends with a space, or has an invisible character', fix: 'Remove it' };

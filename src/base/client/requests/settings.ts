@@ -122,6 +122,13 @@ export async function alterSettings(
   changes: Readonly<Record<string, string | null>>,
   { isDryRun = false }: { readonly isDryRun?: boolean | undefined } = {},
 ): Promise<void> {
+  // Refuse to admit nobody. The setting outlives a restart, and no admin could connect to undo it.
+  const limits = ['max.connections', ...(changes['max.connections.per.ip.overrides'] ? [] : ['max.connections.per.ip'])];
+  const closing = limits.find((name) => Number.parseInt(changes[name] ?? '', 10) === 0);
+  if (owner.kind === 'broker' && closing !== undefined) {
+    const fix = 'To admit only some addresses, set max.connections.per.ip=0 and max.connections.per.ip.overrides in one change';
+    throw createRequestError(formatOwner(owner), 'POLICY_VIOLATION', `${closing}=0 would lock out all clients, also the admin. ${fix}`);
+  }
   const configs = Object.entries(changes).map(([name, value]) => ({
     name,
     configOperation: configOperationCodes[value === null ? 'delete' : 'set'],

@@ -1,6 +1,7 @@
 import { type Cluster, createRequestError, sendToController } from '#client';
 import { alterClientQuotas } from '#protocol/apis/alter-client-quotas.ts';
 import { describeClientQuotas } from '#protocol/apis/describe-client-quotas.ts';
+import { explainImpossibleUser } from '#security';
 
 /**
  * The user, client id or IP address that a quota applies to. If the name is null, this is the default quota for all users, client ids or IP
@@ -55,10 +56,20 @@ export async function alterQuotas(
   { isDryRun = false }: { readonly isDryRun?: boolean | undefined } = {},
 ): Promise<void> {
   const ops = Object.entries(changes).map(([key, value]) => ({ key, value: value ?? 0, remove: value === null }));
+  if (ops.some(({ remove }) => !remove)) for (const part of entity) refuseUseless(part);
   const request = { entries: [{ entity: [...entity], ops }], validateOnly: isDryRun };
   const { response } = await sendToController(cluster, alterClientQuotas, request, ({ entries }) => entries[0]);
   const { errorCode, errorMessage } = response.entries[0]!;
   if (errorCode !== 'NONE') throw createRequestError(formatQuotaEntity(entity), errorCode, errorMessage);
+}
+
+/** Refuses a name that no client has. Unlike in an ACL, `*` does not stand for everyone. */
+function refuseUseless(part: QuotaEntity): void {
+  const { entityType, entityName: name } = part;
+  const fix = 'Set the quota for each name, or as the default';
+  const ofUser = entityType === 'user' && name !== null ? explainImpossibleUser(name, fix) : undefined;
+  const mistake = name === '*' ? { problem: 'quotas have no patterns', fix } : ofUser;
+  if (mistake !== undefined) throw createRequestError(formatQuotaEntity([part]), 'INVALID_REQUEST', `${mistake.problem}. ${mistake.fix}`);
 }
 
 const entityNames: Readonly<Record<string, string>> = { user: 'user', 'client-id': 'client id', ip: 'IP address' };

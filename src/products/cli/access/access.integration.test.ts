@@ -157,3 +157,24 @@ test('quotas are set, listed and removed', async () => {
   expect(await runCommand('quota', 'set', 'producer_byte_rate=0', '--user=bob')).toMatchObject({ code: 2 });
   expect(await runCommand('quota', 'set', 'producer_byte_rate=1')).toMatchObject({ code: 2, errors: expect.stringContaining('--user') });
 });
+
+test.each(['max.connections', 'max.connections.per.ip'])('%s=0 is refused, because no admin could undo it', async (name) => {
+  const refusal = { code: 2, errors: expect.stringContaining('lock out') };
+
+  expect(await runCommand('config', 'set', 'broker', 'default', `${name}=0`)).toMatchObject(refusal);
+});
+
+test('max.connections.per.ip=0 is accepted together with the addresses that may connect', async () => {
+  const settings = ['max.connections.per.ip=0', 'max.connections.per.ip.overrides=127.0.0.1:100'];
+
+  expect(await runCommand('config', 'set', 'broker', 'default', ...settings, '--dry-run')).toMatchObject({ code: 0 });
+});
+
+test.each([
+  '--user=*',
+  '--user=bob,carol',
+  '--user=User:bob',
+  '--client-id=*',
+])('a quota for %s is refused, because it limits nobody', async (flag) => {
+  expect(await runCommand('quota', 'set', 'producer_byte_rate=1000', flag)).toMatchObject({ code: 2, output: '' });
+});
