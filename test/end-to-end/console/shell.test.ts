@@ -78,7 +78,7 @@ describe.skipIf(!hasChromium)('the page "Overview"', { timeout: 90_000 }, () => 
     await page.getByRole('link', { name: 'billing' }).click();
     await page
       .getByRole('figure')
-      .filter({ hasText: /^Lag .*Records 15$/ })
+      .filter({ hasText: /^Lag .*Offsets 15$/ })
       .locator('canvas')
       .waitFor();
     expect(browser.errors).toEqual([]);
