@@ -84,7 +84,7 @@ describe('the web console in front of Apache Kafka', { timeout: 120_000 }, () =>
     const page = await open('/groups/billing');
     await page.getByRole('button', { name: 'Reset offsets', exact: true }).click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByText('The group reads 1 record again.').waitFor();
+    await dialog.getByText('The group reads up to 1 record again.').waitFor();
     await dialog.getByRole('button', { name: 'Reset offsets' }).click();
 
     await page.getByText('Reset 1 offset of group billing.').waitFor();

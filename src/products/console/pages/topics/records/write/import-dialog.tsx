@@ -28,12 +28,12 @@ export function ImportDialog({ topic, children, onSent }: ImportDialogProps): JS
   const input = useMemo(() => file ?? new Blob([text]), [file, text]);
   const { data: found, error, isLoading } = useLoad((signal) => checkImport(input, topic, signal), [input]);
   const keepsPartition = keeps.keepsPartition ?? found?.isResend ?? false;
-  // Reuse the writer after an error, so that a retry writes only the remaining records.
+  // Reuse the writer after an error, so that a retry writes only the remaining records. Other options would start it again.
   const writer = useMemo(() => new RecordWriter(readImport(input, { topic, ...keeps, keepsPartition })), [input, keeps, keepsPartition]);
   const destination = useDestination(topic);
   const submit = async (signal: AbortSignal) => {
     await destination.check();
-    await writer.run({ signal, onProgress: setWritten });
+    await writer.run({ signal, allowExpired: allowsExpired, onProgress: setWritten });
     notify(`Wrote ${formatCountOf(writer.written, 'record')} to ${topic}.`);
     onSent();
   };
@@ -62,11 +62,13 @@ export function ImportDialog({ topic, children, onSent }: ImportDialogProps): JS
       <Choice
         label="Keep the partitions in the records. Otherwise, the key determines the partition."
         isChosen={keepsPartition}
+        isDisabled={writer.written > 0}
         onChange={(keepsPartition) => setKeeps({ ...keeps, keepsPartition })}
       />
       <Choice
         label="Keep the timestamps in the records"
         isChosen={keeps.keepsTimestamp}
+        isDisabled={writer.written > 0}
         onChange={(keepsTimestamp) => setKeeps({ ...keeps, keepsTimestamp })}
       />
       {keeps.keepsTimestamp && (

@@ -23,6 +23,12 @@ export interface WrittenRecord {
   readonly offset: number | string;
 }
 
+interface SendOptions {
+  readonly signal?: AbortSignal;
+  /** Whether to write records that the topic's retention deletes at once. Default: true, as for any producer. */
+  readonly allowExpired?: boolean;
+}
+
 /**
  * Writes records in order. After an error, call {@link run} again: it writes only the records that are still missing. Each request contains
  * at most a few thousand records, because a browser cannot read the response until it has sent the whole request.
@@ -33,8 +39,6 @@ export class RecordWriter {
   #next: NewRecord | undefined;
   #failed: Request | undefined;
   written = 0;
-  /** Whether to write records that the topic's retention deletes at once. */
-  allowsExpired = false;
   last: WrittenRecord | undefined;
 
   constructor(records: AsyncIterable<NewRecord> | Iterable<NewRecord>) {
@@ -42,12 +46,12 @@ export class RecordWriter {
   }
 
   /** @throws KafkaHttpError, or the error of fetch, for the first request that fails */
-  async run({ signal, onProgress }: { signal?: AbortSignal; onProgress?(written: number): void } = {}): Promise<void> {
+  async run({ onProgress, ...options }: SendOptions & { onProgress?(written: number): void } = {}): Promise<void> {
     for (;;) {
       const request = this.#failed ?? (await this.#nextRequest());
       if (request.records.length === 0) return;
       this.#failed = request;
-      await this.#send(request, signal);
+      await this.#send(request, options);
       this.#failed = undefined;
       onProgress?.(this.written);
     }
@@ -69,7 +73,7 @@ export class RecordWriter {
     return { idempotencyKey: randomKey(), records };
   }
 
-  async #send({ idempotencyKey, records }: Request, signal: AbortSignal | undefined): Promise<void> {
+  async #send({ idempotencyKey, records }: Request, { signal, allowExpired = true }: SendOptions): Promise<void> {
     const { topic } = records[0]!;
     const body = records.map(({ key, value, headers, partition, timestamp }) => ({
       key,
@@ -78,7 +82,6 @@ export class RecordWriter {
       ...(partition !== undefined && { partition }),
       ...(timestamp !== undefined && { timestamp: isInSeconds(timestamp) ? new Date(timestamp).toISOString() : timestamp }),
     }));
-    const allowExpired = this.allowsExpired;
     try {
       const results = records.some(({ valueSchema }) => valueSchema !== undefined)
         ? await postRecords(topic, records.map(toJsonWithSchema), {
