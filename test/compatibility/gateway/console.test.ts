@@ -84,10 +84,10 @@ describe('the web console in front of Apache Kafka', { timeout: 120_000 }, () =>
     const page = await open('/groups/billing');
     await page.getByRole('button', { name: 'Reset offsets', exact: true }).click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByText('The group reads up to 1 record again.').waitFor();
+    await dialog.getByText('The group reads up to 1 record again, and reads 1 partition without a commit from the start.').waitFor();
     await dialog.getByRole('button', { name: 'Reset offsets' }).click();
 
-    await page.getByText('Reset 1 offset of group billing.').waitFor();
+    await page.getByText('Reset 2 offsets of group billing.').waitFor();
     await expectNoProblems(page);
   });
 
