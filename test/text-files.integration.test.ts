@@ -135,3 +135,20 @@ describe.each(kinds)('$kind', ({ text, read, has }) => {
     await expect(resultOf(Buffer.from(text, 'latin1'))).rejects.toThrow(`file.txt:${line}: the text is not valid UTF-8. Save it with`);
   });
 });
+
+test.each([
+  { kind: 'server.properties', text: 'Log.Retention.Hours=-1', error: 'unknown setting Log.Retention.Hours. Write it in lower case.' },
+  { kind: 'client.properties', text: 'security.protocol=SSL\nSSL.ca.location=a', error: 'unknown setting SSL.ca.location' },
+  { kind: 'a JAAS file', text: 'kafkaclient { a.B required username="a"; };', error: 'Write KafkaClient' },
+  { kind: 'a JAAS file', text: 'KafkaClient { a.B required Username="a"; };', error: 'Write username' },
+])('$kind with a name in another letter case is refused: $error', ({ kind, text, error }) => {
+  writeFileSync(path, text);
+
+  expect(kinds.find((each) => each.kind === kind)!.read).toThrow(error);
+});
+
+test('the settings of a plugin may have capitals', () => {
+  writeFileSync(path, 'myPlugin.maxSize=1');
+
+  expect(readSettings(disk, { file: path, flags: [] }).properties.get('myPlugin.maxSize')).toBe('1');
+});

@@ -1,12 +1,17 @@
 import { parseLines } from 'dot-properties';
+import { InvalidInputError } from '#util/user-error.ts';
 import { decodeText, InvalidTextError, lineAt } from './decode-text.ts';
 
 /**
  * Reads a properties file with Kafka's settings. It trims the values, as Kafka does when it parses a setting.
- * @throws InvalidTextError
+ * @param isSetting recognizes the names that must be in lower case. In another case, such a setting would be ignored
+ * @throws InvalidInputError
  */
-export function readSettingsFile(bytes: Uint8Array, path: string): Map<string, string> {
-  return new Map(Array.from(parseProperties(decodeText(bytes, path), path), ([name, value]) => [name, value.trim()]));
+export function readSettingsFile(bytes: Uint8Array, path: string, isSetting?: (name: string) => boolean): Map<string, string> {
+  const settings = [...parseProperties(decodeText(bytes, path), path)];
+  const [miscased] = settings.find(([name]) => name !== name.toLowerCase() && isSetting?.(name.toLowerCase())) ?? [];
+  if (miscased !== undefined) throw new InvalidInputError(`${path}: unknown setting ${miscased}. Write it in lower case.`);
+  return new Map(settings.map(([name, value]) => [name, value.trim()]));
 }
 
 /**

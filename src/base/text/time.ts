@@ -40,6 +40,7 @@ export function parseDatetime(text: string): number | undefined {
     text
       .trim()
       .replace(/^.{10}$/, '$&T00:00')
+      .replace(/^(.{11})(?=\d:)/, (date) => `${date}0`)
       .replace(/[.,](\d{1,3})\d*/, '.$1'),
     3,
   );
@@ -57,6 +58,8 @@ export function isInSeconds(time: number | bigint): boolean {
  */
 export function parseTime(text: string): bigint | undefined {
   const [, whole = '', fraction = ''] = /^(\d+)(?:\.(\d+))?$/.exec(text.trim()) ?? [];
+  // Refuse a date without its dashes, which would be a time in 1970.
+  if (/^20\d{6}$/.test(whole)) return undefined;
   if (isInSeconds(Number(whole))) return BigInt(whole + fraction.padEnd(3, '0').slice(0, 3));
   if (/^[12](\d{15}|\d{18})$/.test(whole)) return BigInt(whole.slice(0, 13));
   const time = /^\d{1,18}$/.test(whole) && fraction === '' ? whole : parseDatetime(text);

@@ -54,7 +54,7 @@ export function readClientSettings(
   if (file) {
     const source = commandConfig ? `${flag}=${file}` : `${fileVariable}=${file}`;
     try {
-      const settings = readSettingsFile(disk.readFile(file), file);
+      const settings = readSettingsFile(disk.readFile(file), file, (name) => /^(bootstrap|sasl|security|ssl)\./.test(name));
       // Detect a file that is not a properties file, such as a certificate, which starts with -----BEGIN.
       const [name = 'none'] = settings.keys();
       if (!/^[a-z]/i.test(name))

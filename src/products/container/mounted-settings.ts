@@ -1,3 +1,4 @@
+import { brokerConfigs } from '#metadata';
 import type { Disk } from '#platform';
 import { readSettingsFile } from '#text';
 import { bitnamiDirectories } from './certificates.ts';
@@ -8,5 +9,7 @@ const directories = ['/mnt/shared/config', ...bitnamiDirectories.toReversed(), '
 /** Reads the server.properties that the user has mounted, if there is one. */
 export function readMountedSettings(disk: Disk): { file: string; settings: Map<string, string> } | undefined {
   const file = directories.map((directory) => `${directory}/server.properties`).find((path) => disk.stat(path) !== undefined);
-  return file === undefined ? undefined : { file, settings: readSettingsFile(disk.readFile(file), file) };
+  return file === undefined
+    ? undefined
+    : { file, settings: readSettingsFile(disk.readFile(file), file, (name) => brokerConfigs.has(name)) };
 }

@@ -175,7 +175,7 @@ function readUser(
   // Reject a password that looks like a reference to an environment variable, because variables are not expanded. The literal text would
   // become the password, and anyone who can read the file would know it. Later starts would not change the password.
   const { password } = parsePassword(written);
-  if (/^\$[a-z_]\w*$|^\$\(.+\)$|\$\{.+\}/i.test(password.trim())) {
+  if (/^\$(env:)?[a-z_]\w*$|^\$\(.+\)$|\$\{.+\}|^\{\{.+\}\}$/i.test(password.trim())) {
     // Repeat only a name in capitals, because other text may be a password after all.
     const [, variable = 'NAME'] = /\$[{(]?([A-Z][A-Z\d_]*)\b/.exec(password) ?? [];
     const fix = `Write { passwordEnv: ${variable} }. That also works for a password that only looks like a variable`;

@@ -155,6 +155,8 @@ test.each([
   ['topics: [__consumer_offsets]', '1:10: topics[0]: the brokers create this internal topic themselves'],
   ['topics: { __transaction_state: 70 }', '1:11: topics.__transaction_state: the brokers create'],
   [`users: { alice: "$\{ALICE:-x}" }`, 'users.alice: variables are not replaced. Write { passwordEnv: ALICE }.'],
+  ['users: { alice: $env:PW }', 'users.alice: variables are not replaced.'],
+  ['users: { alice: "{{ pw }}" }', 'users.alice: variables are not replaced.'],
   ['users: { alice: $ALICE_PASSWORD }', 'users.alice: variables are not replaced. Write { passwordEnv: ALICE_PASSWORD }.'],
   ['users: { alice: { password: $ecret } }', 'Write { passwordEnv: NAME }. That also works for a password that only looks like'],
   ['users: { alice: { passwordEnv: TWO } }', 'users.alice.passwordEnv: the password has several lines. Correct TWO.'],

@@ -2,9 +2,11 @@
  * Checks whether Avro schemas are compatible (schema resolution). The results and rule names match `SchemaCompatibility` in Apache Avro
  * 1.12, except for LOGICAL_TYPE_CHANGED: Apache Avro ignores logical types, and then reads 12.30 as 0.1230.
  */
+
 import { getOrInsert, type Steps } from '#util';
 import type { Incompatibility } from '../model/format.ts';
 import { schemaLimits } from '../model/limits.ts';
+import { logicalNameOf } from './logical-types.ts';
 import {
   type AvroType,
   describeType,
@@ -122,7 +124,7 @@ class Checker {
     }
     if (reader.kind === 'union') return yield* this.#findBranch(reader, writer, path);
     if (!kindsMatch(reader, writer)) return [this.#typeMismatch({ reader, writer, path })];
-    const [read, written] = [meaningOf(reader), meaningOf(writer)];
+    const [read, written] = [meaningOf(reader, writer), meaningOf(writer, reader)];
     if (read && written && read !== written) return [this.#changedMeaning({ reader: read, writer: written, path })];
     if ('items' in reader && 'items' in writer) return yield { reader: reader.items, writer: writer.items, path };
     if (!isNamed(reader) || !isNamed(writer)) return compatible;
@@ -275,8 +277,15 @@ function kindsMatch(reader: AvroType, writer: AvroType): boolean {
 }
 
 /** What the bytes of a type stand for. Undefined if the schema does not say, as for a plain `long`, which may hold any timestamp. */
-function meaningOf(type: AvroType): string | undefined {
-  return 'logical' in type ? type.logical?.meaning : type.kind === 'string' ? 'string' : undefined;
+function meaningOf(type: AvroType, other: AvroType): string | undefined {
+  if (!('logical' in type)) return type.kind === 'string' ? 'string' : undefined;
+  if (type.logical !== undefined) return type.logical.meaning;
+  // A misspelled or invalid logical type must not pass for a plain type.
+  const named = logicalNameOf(type.properties);
+  if ('logical' in other && other.logical !== undefined) return named && `an invalid ${named}`;
+  // Debezium names its units of time in another attribute.
+  const name = type.properties?.get('connect.name');
+  return name?.type === 'string' && name.value.startsWith('io.debezium.time.') ? name.value : undefined;
 }
 
 const aliasesOf = perType(({ aliases }: NamedType) => new Set(aliases));

@@ -134,6 +134,7 @@ describe('compatibility', () => {
   const logical = (type: string, logicalType: string) => ({ type, logicalType });
   const decimal = (precision: number, scale?: number) => ({ ...logical('bytes', 'decimal'), precision, scale });
   const money = (name: string, scale: number) => fixed(name, 8, { logicalType: 'decimal', precision: 10, scale });
+  const debezium = (name: string) => ({ type: 'long', 'connect.name': `io.debezium.time.${name}` });
   const [millis, micros] = [logical('long', 'timestamp-millis'), logical('long', 'timestamp-micros')];
 
   test.each<[string, unknown, unknown]>([
@@ -146,6 +147,9 @@ describe('compatibility', () => {
     ['a decimal for a UUID', fixed('F', 16, { logicalType: 'decimal', precision: 9 }), fixed('F', 16, { logicalType: 'uuid' })],
     ['another unit of a timestamp', micros, millis],
     ['another unit of a time', logical('long', 'time-micros'), logical('int', 'time-millis')],
+    ['a misspelled unit', logical('long', 'Timestamp-Micros'), millis],
+    ['a scale in quotes', { type: 'bytes', logicalType: 'decimal', precision: 10, scale: '4' }, decimal(10, 2)],
+    ['another unit of Debezium', debezium('MicroTimestamp'), debezium('Timestamp')],
     ['a timestamp for a date', millis, logical('int', 'date')],
     ['local time for UTC', logical('long', 'local-timestamp-millis'), millis],
     ['a change in a union', ['null', micros], ['null', millis]],

@@ -19,6 +19,7 @@ export function parseJaasConfig(text: string): JaasConfig {
   let end = 0;
   for (const match of rest.matchAll(optionPattern)) {
     const [whole, name, double, single, plain] = match;
+    checkCase(name!, ['username', 'password']);
     options.set(name!, plain ?? (double ?? single!).replace(/\\(.)/gs, '$1'));
     end = match.index + whole.length;
   }
@@ -48,5 +49,12 @@ export function parseJaasFile(text: string): Map<string, JaasConfig[]> {
     }
   }
   if (section !== undefined || pending.trim() !== '') throw new Error(invalidFile);
+  for (const name of sections.keys()) checkCase(name, ['KafkaServer', 'KafkaClient']);
   return sections;
+}
+
+/** Refuses a known name in another letter case, because it would be ignored. @throws Error */
+function checkCase(name: string, known: readonly string[]): void {
+  const meant = known.find((each) => each !== name && each.toLowerCase() === name.toLowerCase());
+  if (meant !== undefined) throw new Error(`${name} has the wrong letter case. Write ${meant}`);
 }

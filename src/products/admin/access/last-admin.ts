@@ -71,7 +71,7 @@ export async function keepLastAdmin(cluster: Cluster, change: AccessChange, acto
   if (hasAdmin(passwordsAfter, aclsAfter) || !hasAdmin(passwords, acls)) return;
   throw new KafkaError(
     'POLICY_VIOLATION',
-    'this change would leave no known admin who can log in. First give another user a login and ALTER on the cluster, or let another admin make the change',
+    'this change would leave no known admin who can log in. First give another user a login and all rights, or let another admin make the change. See docs/operating/security.md',
   );
 }
 

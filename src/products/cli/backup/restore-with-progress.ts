@@ -100,7 +100,7 @@ export function explainTakeOver(head: EntryHead): string {
 
 /** Tells that `--keep-expired` has changed a topic, and how to undo that. */
 export function explainKeptTopic(topic: string): string {
-  return `${topic} now keeps all records, with retention.ms=-1. To limit that later, run: ${commandLine`config set topic ${topic} retention.ms=7d`}`;
+  return `${topic} now keeps all records, with retention.ms=-1. To limit that later, run: ${commandLine`config set topic ${topic} retention.ms=DURATION`}`;
 }
 
 export function describePoint({ sequence, timeMs }: RestorePoint): string {

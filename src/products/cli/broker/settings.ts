@@ -1,5 +1,5 @@
 import type { EnvironmentSettings, MergedSettings } from '#container';
-import type { ConfigTexts } from '#metadata';
+import { brokerConfigs, type ConfigTexts } from '#metadata';
 import { type Disk, DiskError } from '#platform';
 import { parseSetting, readSettingsFile } from '#text';
 import { CliError } from '../cli-error.ts';
@@ -59,7 +59,7 @@ export function acknowledgesBeforeSync(properties: ConfigTexts): boolean {
 
 function readPropertiesFile(disk: Disk, path: string): Map<string, string> {
   try {
-    return readSettingsFile(disk.readFile(path), path);
+    return readSettingsFile(disk.readFile(path), path, (name) => brokerConfigs.has(name));
   } catch (error) {
     if (error instanceof DiskError)
       throw new CliError(`--properties=${path}: cannot read the file (${error.code}).`, exitCodes.usage, { cause: error });

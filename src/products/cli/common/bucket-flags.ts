@@ -109,5 +109,10 @@ export async function readKey(path: string, source: string): Promise<Buffer> {
     throw new UsageError(source, path, `cannot read the file (${error.code})`, error.code === 'ENOENT' ? fix : undefined);
   }
   const problem = `the file must contain at least ${minKeyBytes} random bytes: raw, as hex or as base64`;
-  throw new UsageError(source, path, problem, `Look for a missing digit, a stray character, or an encoding other than UTF-8. ${fix}`);
+  throw new UsageError(
+    source,
+    path,
+    problem,
+    `Look for a missing digit, a stray character, or an encoding other than UTF-8. If a bucket already uses this file, CHANGELOG.md tells how to convert it. ${fix}`,
+  );
 }

@@ -81,7 +81,7 @@ export class RequestEncoder {
     if (this.#allowsExpired ?? !isImport) return;
     const problem = yield* wait(this.#expiryCheck(timestamp));
     if (problem === undefined) return;
-    const hint = 'To write it anyway, add allowExpired=true.';
+    const hint = 'To write it although it will be deleted, add allowExpired=true.';
     throw new HttpProblem(400, 'INVALID_TIMESTAMP', `${problem}. Raise that setting, or omit the timestamp.`, { details: { hint } });
   }
 
