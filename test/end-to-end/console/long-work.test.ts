@@ -106,6 +106,58 @@ describe.skipIf(!hasChromium)('resends and clones in the web console', { timeout
     expect((await api.listGroups({})).groups.map(({ group }) => group)).not.toContain('copy-to-orders-copy');
   });
 
+  describe('an import', () => {
+    /** Opens the import of 6,000 records, which take two requests. Record 5,501 is older than the retention. */
+    async function openImport(topic: string): Promise<Page> {
+      await api.createTopic({ name: topic, partitions: 1, config: { 'retention.ms': '7d' } });
+      const lines = Array.from({ length: 6_000 }, (_, value) => JSON.stringify({ value, ...(value === 5_500 && { timestamp: 1.6e12 }) }));
+      const page = await open(topic);
+      await page.getByRole('button', { name: 'Send record' }).click();
+      await page.getByLabel('Input').selectOption('several');
+      const file = { name: 'records.ndjson', mimeType: 'text/plain', buffer: Buffer.from(lines.join('\n')) };
+      await page.getByLabel('File', { exact: true }).setInputFiles(file);
+      await shows(page, 'Writes 6,000 records');
+      return page;
+    }
+
+    test('writes each record once, even if the user changes an option after an error', async () => {
+      const page = await openImport('imported');
+      await press(page, 'Send');
+      await shows(page, '5,000 records written, but not record 5501: imported would delete');
+
+      await page.getByLabel('Keep the timestamps').uncheck();
+      await press(page, 'Send');
+
+      await shows(page, 'Wrote 6,000 records');
+      await expectEachOnce('imported', 6_000);
+    });
+
+    test('reports no success if the user retries a file that cannot be read any more', async () => {
+      const page = await openImport('unreadable');
+      await page.evaluate("Blob.prototype.stream = () => { throw new Error('The file has changed.') }; 0");
+
+      for (const _ of [1, 2]) {
+        await press(page, 'Send');
+        await page.locator('dialog [type=submit]:enabled').waitFor();
+        await shows(page, 'The file has changed.');
+      }
+
+      expect(await page.locator('.toast').count()).toBe(0);
+    });
+
+    test('says after Cancel that it has written a part', async () => {
+      const page = await openImport('stopped');
+      let requests = 0;
+      await page.route(/stopped\/records\?allowExpired/, (route) => (++requests === 1 ? route.continue() : undefined));
+      await press(page, 'Send');
+      await shows(page, /5,000 records of/);
+
+      await press(page, 'Cancel');
+
+      await shows(page, 'Stopped. Wrote at least 5,000 records to stopped.');
+    });
+  });
+
   describe.skipIf(!thirdParty.deadLetterWriters)('dead letters of other frameworks', () => {
     const original = { partition: 1, key: { base64: '/wA=' }, value: 'not JSON', headers: [['trace', 't1']] as [string, string][] };
 

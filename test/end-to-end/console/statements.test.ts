@@ -1,7 +1,7 @@
 /** The console states only what the brokers have said. */
 import { Kafka, logLevel } from 'kafkajs';
 import type { Locator, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { type KafkaCluster, startCluster } from '#embed';
 import { createClient, type KafkaHttp } from '#http/client/index.ts';
 import { ConsoleBrowser, hasChromium } from './console-browser.ts';
@@ -88,6 +88,60 @@ describe.skipIf(!hasChromium)('the statements of the console', { timeout: 180_00
     expect((await api.getGroup({ group: 'billing' })).lag).toBe(33);
   });
 
+  test('after a commit has overtaken the preview of a reset, the dialog shows the new preview and can reset', async () => {
+    const commit = (offset: number) => api.commitGroupOffsets({ group: 'audit', offsets: [{ topic: 'orders', partition: 0, offset }] });
+    await commit(3);
+    await open('/groups/audit');
+    await page.getByRole('button', { name: 'Reset offsets', exact: true }).click(eventually);
+    const confirm = page.getByRole('dialog').getByRole('button', { name: 'Reset offsets' });
+    await page.getByText('reads up to 3 records again').waitFor();
+
+    await commit(4);
+    await confirm.click();
+
+    await page.getByText('If a consumer still commits, stop it first').waitFor();
+    await page.getByText('reads up to 4 records again').waitFor();
+    await confirm.click();
+    await page.getByText('Reset 3 offsets').waitFor();
+  });
+
+  test('the reset dialog names a partition without a leader after one retry', async () => {
+    await api.createTopic({ name: 'single', partitions: 4, replicationFactor: 1 });
+    const { partition } = (await api.listPartitions({ topic: 'single' })).partitions.find(({ leader }) => leader === 3)!;
+    await api.commitGroupOffsets({ group: 'offline', offsets: [{ topic: 'single', partition, offset: 0 }] });
+    await cluster.broker(3).stop();
+    onTestFinished(async () => {
+      await cluster.broker(3).start();
+      await api.deleteTopic({ topic: 'single' });
+    });
+    await open('/groups/offline');
+    let requests = 0;
+    page.on('request', (request) => (requests += Number(request.url().includes('/offsets/reset'))));
+
+    await page.getByRole('button', { name: 'Reset offsets', exact: true }).click(eventually);
+
+    await page.getByRole('dialog').getByText(`Partition single-${partition} has no leader`).waitFor({ timeout: 120_000 });
+    expect(requests).toBeLessThanOrEqual(2);
+  });
+
+  test('the page of a topic that was created again does not keep the records of the deleted topic', async () => {
+    const create = (value: string) =>
+      api.createTopic({ name: 'again', partitions: 1 }).then(() => api.writeRecords({ topic: 'again', records: { value } }));
+    await create('of the first topic');
+    await open('/topics/again');
+    await page.getByText('of the first topic').waitFor(eventually);
+    // Hold back the page's polls, so that it does not see the moment without a topic.
+    const replaced = Promise.withResolvers<void>();
+    await page.route('**/topics/again?*', (route) => replaced.promise.then(() => route.continue()).catch(() => {}));
+
+    await api.deleteTopic({ topic: 'again' });
+    await create('of the second topic');
+    replaced.resolve();
+
+    await page.getByText('of the second topic').waitFor(eventually);
+    expect(await page.getByText('of the first topic').count()).toBe(0);
+  });
+
   test('the offsets of a topic are shown as an upper bound of its records', async () => {
     await open('/topics');
 
@@ -142,6 +196,7 @@ describe.skipIf(!hasChromium)('the statements of the console', { timeout: 180_00
       await page.getByText('It was slowed down on purpose').waitFor(eventually);
       await page.getByRole('row', { name: new RegExp(`^${slow} Delayed by 10`) }).waitFor(eventually);
       expect(await page.getByRole('region', { name: 'Failures' }).innerText()).not.toMatch(/Start it|has stopped/);
+      await page.getByText(`2 of its 3 voters are up. Broker ${slow} was slowed down on purpose`).waitFor(eventually);
       await page.getByRole('link', { name: 'Overview' }).click();
       await page
         .getByRole('listitem')

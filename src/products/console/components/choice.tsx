@@ -4,17 +4,15 @@ import type { ComponentChildren, JSX } from 'preact';
 export function Choice({
   label,
   isChosen,
-  isDisabled = false,
   onChange,
 }: {
   label: ComponentChildren;
   isChosen: boolean;
-  isDisabled?: boolean;
   onChange(isChosen: boolean): void;
 }): JSX.Element {
   return (
     <label class="choice">
-      <input type="checkbox" checked={isChosen} disabled={isDisabled} onChange={({ currentTarget }) => onChange(currentTarget.checked)} />
+      <input type="checkbox" checked={isChosen} onChange={({ currentTarget }) => onChange(currentTarget.checked)} />
       <span>{label}</span>
     </label>
   );

@@ -1,7 +1,7 @@
 import type { FastifyRequest } from 'fastify';
 import Type from 'typebox';
 import { readHealth } from '#admin/health/read-health.ts';
-import { describeKind, describeTrouble, healthLevels, levelOf, type Problem, problemKinds, withoutNames } from '#metadata';
+import { adviseOnVoters, describeKind, describeTrouble, healthLevels, levelOf, type Problem, problemKinds, withoutNames } from '#metadata';
 import { sleep, waitUpTo } from '#platform';
 import { asSentence } from '#protocol';
 import { connectionOf } from '#transport';
@@ -65,8 +65,10 @@ export const healthRoutes: readonly Route[] = [
       const { controllerId, hasNames, problems } = isAlone
         ? { controllerId: null, hasNames: false, problems: withoutNames(own) }
         : await readHealth(cluster);
-      const faults = problems.some(({ kind }) => kind === 'broker-down') ? await context.controls?.list() : undefined;
-      const explained = problems.map((problem) => explainInjectedFault(problem, faults?.get(problem.broker ?? -1)));
+      const faults = problems.some(({ kind }) => kind === 'broker-down' || kind === 'no-spare-voter')
+        ? await context.controls?.list()
+        : undefined;
+      const explained = problems.map((problem) => explainInjectedFault(problem, [...(faults ?? [])]));
       return { level: levelOf(problems), controller: controllerId, hasNames, problems: explained.map(problemToJson) };
     },
   }),
@@ -144,12 +146,14 @@ export const healthRoutes: readonly Route[] = [
 ];
 
 /** Replaces the advice on a missing broker that a user has disturbed on purpose, because nobody needs to start or retire it. */
-function explainInjectedFault(problem: Problem, faults: BrokerFaults | undefined): Problem {
-  if (problem.kind !== 'broker-down' || faults === undefined) return problem;
+function explainInjectedFault(problem: Problem, all: readonly (readonly [number, BrokerFaults])[]): Problem {
+  const isMeant = (id: number) => (problem.kind === 'broker-down' ? problem.broker === id : problem.advice === adviseOnVoters([id], false));
+  const [id, faults] = all.find(([each]) => isMeant(each)) ?? [];
+  if (faults === undefined) return problem;
   const fault = faults.state !== 'running' ? faults.state : faults.isIsolated ? 'isolated' : faults.delayMs > 0 && 'slowed down';
   if (!fault) return problem;
-  const text = problem.text.replace(/:.*/, '');
-  return { ...problem, text, advice: `It was ${fault} on purpose. To end that, choose Recover on the console's page Cluster.` };
+  const [text, subject] = problem.kind === 'broker-down' ? [problem.text.replace(/:.*/, ''), 'It'] : [problem.text, `Broker ${id}`];
+  return { ...problem, text, advice: `${subject} was ${fault} on purpose. To end that, choose Recover on the console's page Cluster.` };
 }
 
 function problemToJson({ kind, text, advice, broker, group }: Problem) {

@@ -7,7 +7,7 @@ export const offsetsTarget: Target<{ readonly params: Readonly<Record<string, st
   {
     noun: 'group',
     facts: '`offsets`, the committed offsets that the request affects, sorted as text, as in `orders-0:17,orders-1:4`',
-    changed: 'has other offsets by now',
+    changed: 'has other offsets by now. If a consumer still commits, stop it first',
     async read({ params, query }, { cluster }) {
       const { offsets } = overviewAsJson(await diagnoseGroup(cluster, params['group']!));
       return { offsets: offsetsFact(offsets.filter(({ topic }) => topic === (query?.topic ?? topic))) };

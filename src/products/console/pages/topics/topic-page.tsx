@@ -1,6 +1,6 @@
 import './topics.css';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { api, isNotFound, useLoad } from '../../api.ts';
 import { lazy } from '../../components/lazy.tsx';
 import { isForbidden, LoadResult } from '../../components/load-result.tsx';
@@ -42,6 +42,8 @@ export function TopicPage({ topic, view }: { topic: string; view: string | undef
     reloadOn: versions.facts,
     everyMs: refreshMs,
   });
+  // Restart the view if the topic was deleted and created again, but not when its id first arrives.
+  const firstId = (useRef<string>(undefined).current ??= data?.id);
   const breadcrumb = <Link to="/topics">Topics</Link>;
   const result = <LoadResult data={data} error={error} retry={reload} what="topic" needs="DESCRIBE on the topic" />;
   if (isNotFound(error) || isForbidden(error))
@@ -70,7 +72,7 @@ export function TopicPage({ topic, view }: { topic: string; view: string | undef
         }))}
       />
       <current.View
-        key={`${current.name} ${versions.view}`}
+        key={`${current.name} ${versions.view} ${data?.id === firstId ? '' : data?.id}`}
         topic={topic}
         onChanged={() => setVersions((previous) => ({ ...previous, facts: previous.facts + 1 }))}
       />

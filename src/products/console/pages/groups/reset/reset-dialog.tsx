@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { offsetsFact } from '#text';
-import { api, useLoad } from '../../../api.ts';
-import { ifMatch } from '../../../components/attempts.ts';
+import { api, statusApi, useLoad } from '../../../api.ts';
+import { ifMatch, isRefusal } from '../../../components/attempts.ts';
 import { Dialog, type Submit } from '../../../components/dialog.tsx';
 import { SelectField, TextField } from '../../../components/field.tsx';
 import { LoadResult } from '../../../components/load-result.tsx';
@@ -27,7 +27,8 @@ export function ResetDialog({ group: opened, topic = '' }: ResetDialogProps): JS
   const isEmpty = group.members.length === 0;
   const request = isEmpty ? toReset(form, group.offsets) : undefined;
   const { data, error, reload } = useLoad(
-    async (signal) => request && api.resetGroupOffsets({ group: group.group, dryRun: true, ...request }, { signal }),
+    // Retry only once, because each attempt waits for seconds if a partition has no leader.
+    async (signal) => request && statusApi.resetGroupOffsets({ group: group.group, dryRun: true, ...request }, { signal }),
     [JSON.stringify(request)],
   );
   const plan = data?.offsets;
@@ -37,6 +38,10 @@ export function ResetDialog({ group: opened, topic = '' }: ResetDialogProps): JS
     await attempt(api.resetGroupOffsets({ group: group.group, offsets }, ifMatch({ offsets: offsetsFact(plan!) })), async () => {
       const now = await api.resetGroupOffsets({ group: group.group, dryRun: true, offsets });
       return now.offsets.every(({ currentOffset, newOffset }) => currentOffset === newOffset);
+    }).catch((thrown: unknown) => {
+      // Plan anew, because the broker would refuse the same plan again.
+      if (isRefusal(thrown)) reload();
+      throw thrown;
     });
     notify(`Reset ${formatCountOf(offsets.length, 'offset')} of group ${group.group}.`);
   };

@@ -8,6 +8,7 @@ import { Field, TextArea } from '../../../../components/field.tsx';
 import { notify } from '../../../../components/toasts.tsx';
 import { formatCountOf } from '../../../../format.ts';
 import { checkImport, readImport } from './import-lines.ts';
+import type { NewRecord } from './new-record.ts';
 import { RecordWriter } from './record-writer.ts';
 import { useDestination } from './use-destination.tsx';
 
@@ -24,16 +25,24 @@ export function ImportDialog({ topic, children, onSent }: ImportDialogProps): JS
   const [file, setFile] = useState<File>();
   const [keeps, setKeeps] = useState<{ keepsPartition?: boolean; keepsTimestamp: boolean }>({ keepsTimestamp: true });
   const [allowsExpired, setAllowsExpired] = useState(false);
-  const [written, setWritten] = useState(0);
+  const [, setWritten] = useState(0);
   const input = useMemo(() => file ?? new Blob([text]), [file, text]);
   const { data: found, error, isLoading } = useLoad((signal) => checkImport(input, topic, signal), [input]);
   const keepsPartition = keeps.keepsPartition ?? found?.isResend ?? false;
-  // Reuse the writer after an error, so that a retry writes only the remaining records. Other options would start it again.
-  const writer = useMemo(() => new RecordWriter(readImport(input, { topic, ...keeps, keepsPartition })), [input, keeps, keepsPartition]);
+  // Reuse the writer after an error, so that a retry writes only the remaining records.
+  const writer = useMemo(() => new RecordWriter(readImport(input, topic)), [input]);
   const destination = useDestination(topic);
   const submit = async (signal: AbortSignal) => {
     await destination.check();
-    await writer.run({ signal, allowExpired: allowsExpired, onProgress: setWritten });
+    const adapt = (record: NewRecord) => ({
+      ...record,
+      ...(!keepsPartition && { partition: undefined }),
+      ...(!keeps.keepsTimestamp && { timestamp: undefined }),
+    });
+    await writer.run({ signal, adapt, allowExpired: allowsExpired, onProgress: setWritten }).catch((thrown: unknown) => {
+      if (signal.aborted) notify(`Stopped. Wrote at least ${formatCountOf(writer.written, 'record')} to ${topic}.`);
+      throw thrown;
+    });
     notify(`Wrote ${formatCountOf(writer.written, 'record')} to ${topic}.`);
     onSent();
   };
@@ -62,13 +71,11 @@ export function ImportDialog({ topic, children, onSent }: ImportDialogProps): JS
       <Choice
         label="Keep the partitions in the records. Otherwise, the key determines the partition."
         isChosen={keepsPartition}
-        isDisabled={writer.written > 0}
         onChange={(keepsPartition) => setKeeps({ ...keeps, keepsPartition })}
       />
       <Choice
         label="Keep the timestamps in the records"
         isChosen={keeps.keepsTimestamp}
-        isDisabled={writer.written > 0}
         onChange={(keepsTimestamp) => setKeeps({ ...keeps, keepsTimestamp })}
       />
       {keeps.keepsTimestamp && (
@@ -90,7 +97,7 @@ export function ImportDialog({ topic, children, onSent }: ImportDialogProps): JS
   function describe(): string {
     if (error !== undefined) return error.message;
     if (isLoading || found === undefined) return 'Checking the records...';
-    if (written > 0) return `${formatCountOf(written, 'record')} of ${found.records} written.`;
+    if (writer.written > 0) return `${formatCountOf(writer.written, 'record')} of ${found.records} written.`;
     return `Writes ${formatCountOf(found.records, 'record')} (${formatBytes(found.bytes)}) to ${topic}.`;
   }
 }

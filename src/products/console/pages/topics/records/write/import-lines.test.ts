@@ -7,8 +7,7 @@ const codes = (content: string) => Array.from(content, (character) => character.
 
 async function valuesOf(content: BlobPart) {
   const values = [];
-  for await (const { value } of readImport(new File([content], 'a.ndjson'), { topic: 'a', keepsPartition: false, keepsTimestamp: false }))
-    values.push(new TextDecoder().decode(value!));
+  for await (const { value } of readImport(new File([content], 'a.ndjson'))) values.push(new TextDecoder().decode(value!));
   return values;
 }
 

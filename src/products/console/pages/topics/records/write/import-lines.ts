@@ -6,13 +6,6 @@ import { parseRecord } from './record-json.ts';
 /** Maximum length of a line. A longer record would not fit into a request. */
 const maxLineLength = 8 * 1024 * 1024;
 
-export interface ImportOptions {
-  /** The target topic. If undefined, each record goes to the topic that the record itself names. */
-  readonly topic?: string;
-  readonly keepsPartition: boolean;
-  readonly keepsTimestamp: boolean;
-}
-
 /** Number and size of the records in a file. */
 export interface ImportSummary {
   readonly records: number;
@@ -23,15 +16,16 @@ export interface ImportSummary {
 
 /**
  * Reads records from NDJSON: one JSON object per line. Reads the file in chunks, so the file can be larger than the memory.
+ * @param topic the target. Default: the topic that each record names
  * @throws Error with the number of the line that is not a record
  */
-export async function* readImport(text: Blob, options: ImportOptions): AsyncGenerator<NewRecord, void, undefined> {
+export async function* readImport(text: Blob, topic?: string): AsyncGenerator<NewRecord, void, undefined> {
   const slice = new TimeSlice();
   let number = 0;
   for await (const line of linesOf(text)) {
     number++;
     await slice.pause();
-    if (line.trim() !== '') yield toRecord(line, number, options);
+    if (line.trim() !== '') yield toRecord(line, number, topic);
   }
 }
 
@@ -40,7 +34,7 @@ export async function checkImport(text: Blob, topic: string, signal: AbortSignal
   let records = 0;
   let bytes = 0;
   let isResend = true;
-  for await (const record of readImport(text, { keepsPartition: true, keepsTimestamp: true })) {
+  for await (const record of readImport(text)) {
     signal.throwIfAborted();
     records++;
     isResend &&= record.topic === topic;
@@ -49,15 +43,10 @@ export async function checkImport(text: Blob, topic: string, signal: AbortSignal
   return { records, bytes, isResend: isResend && records > 0 };
 }
 
-function toRecord(line: string, number: number, { topic, keepsPartition, keepsTimestamp }: ImportOptions): NewRecord {
+function toRecord(line: string, number: number, topic: string | undefined): NewRecord {
   try {
-    const { partition, timestamp, ...record } = parseRecord(line);
-    return {
-      ...record,
-      topic: topic ?? record.topic ?? '',
-      partition: keepsPartition ? partition : undefined,
-      timestamp: keepsTimestamp ? timestamp : undefined,
-    };
+    const record = parseRecord(line);
+    return { ...record, topic: topic ?? record.topic ?? '' };
   } catch (error) {
     throw new Error(`Line ${number}: ${error instanceof SyntaxError ? 'This is not JSON: ' : ''}${(error as Error).message}`);
   }

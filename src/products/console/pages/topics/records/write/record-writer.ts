@@ -27,6 +27,8 @@ interface SendOptions {
   readonly signal?: AbortSignal;
   /** Whether to write records that the topic's retention deletes at once. Default: true, as for any producer. */
   readonly allowExpired?: boolean;
+  /** Changes each record just before it is sent, so that a retry can continue with other options. */
+  adapt?(record: NewRecord): NewRecord;
 }
 
 /**
@@ -37,7 +39,8 @@ export class RecordWriter {
   readonly #records: AsyncIterator<NewRecord> | Iterator<NewRecord>;
   /** The first record of the next request. */
   #next: NewRecord | undefined;
-  #failed: Request | undefined;
+  /** The request that is not written yet. It stays rejected after a read error, because a generator that has thrown looks finished. */
+  #pending: Promise<Request> | undefined;
   written = 0;
   last: WrittenRecord | undefined;
 
@@ -46,13 +49,16 @@ export class RecordWriter {
   }
 
   /** @throws KafkaHttpError, or the error of fetch, for the first request that fails */
-  async run({ onProgress, ...options }: SendOptions & { onProgress?(written: number): void } = {}): Promise<void> {
+  async run({
+    onProgress,
+    adapt = (record) => record,
+    ...options
+  }: SendOptions & { onProgress?(written: number): void } = {}): Promise<void> {
     for (;;) {
-      const request = this.#failed ?? (await this.#nextRequest());
+      const request = await (this.#pending ??= this.#nextRequest());
       if (request.records.length === 0) return;
-      this.#failed = request;
-      await this.#send(request, options);
-      this.#failed = undefined;
+      await this.#send({ ...request, records: request.records.map(adapt) }, options);
+      this.#pending = undefined;
       onProgress?.(this.written);
     }
   }
@@ -103,10 +109,12 @@ export class RecordWriter {
     const written = this.written + results.filter((result) => result.error === undefined).length;
     if (written === 0) return error;
     const { detail } = results[failed]?.error ?? error.problem;
-    const number = this.written + Math.max(failed, 0) + 1;
+    // The broker counts the records from the start of the request.
+    const [, position = Math.max(failed, 0) + 1, reason] = /^(?:Record (\d+): )?(.*)/s.exec(String(detail))!;
+    const number = this.written + Number(position);
     return new KafkaHttpError({
       ...error.problem,
-      detail: `${formatCountOf(written, 'record')} written, but not record ${number}: ${detail}`,
+      detail: `${formatCountOf(written, 'record')} written, but not record ${number}: ${reason}`,
     });
   }
 }
