@@ -204,12 +204,17 @@ export function ifExists<Result>(operation: () => Result): Result | undefined {
 /**
  * Reads a small UTF-8 file that may be missing. Use this instead of {@link Disk.stat} followed by a read: another process may delete the
  * file after the check.
+ * @param decode `decodeText` for a file that a user may have edited
  * @returns undefined if the path does not exist
  * @throws DiskError EACCES, EISDIR, EIO, ...
  */
-export function readTextIfExists(disk: Pick<Disk, 'readFile'>, path: string): string | undefined {
+export function readTextIfExists(
+  disk: Pick<Disk, 'readFile'>,
+  path: string,
+  decode = (bytes: Buffer, _path: string) => bytes.toString('utf8'),
+): string | undefined {
   try {
-    return disk.readFile(path).toString('utf8');
+    return decode(disk.readFile(path), path);
   } catch (error) {
     if (error instanceof DiskError && (error.code === 'ENOENT' || error.code === 'ENOTDIR')) return undefined;
     throw error;

@@ -1,5 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
-import { type Clock, type Disk, ifExists, isIpAddress } from '#platform';
+import { type Clock, type Disk, isIpAddress, readTextIfExists } from '#platform';
 import { KafkaError } from '#protocol';
 import { ownFiles } from '#storage/format/own-files.ts';
 import { decodeText, parseProperties } from '#text';
@@ -307,8 +307,7 @@ export class SecurityFiles {
 
   /** Returns the text of a file; undefined if it does not exist. */
   find(file: FileName): string | undefined {
-    const path = this.path(file);
-    return ifExists(() => decodeText(this.#disk.readFile(path), path));
+    return readTextIfExists(this.#disk, this.path(file), decodeText);
   }
 
   async write(file: FileName, text: string): Promise<void> {

@@ -64,8 +64,6 @@ function failWith(...errors: (ErrorName | undefined)[]) {
 }
 
 describe('text and times as people send them', () => {
-  const ndjson = { headers: { 'content-type': 'application/x-ndjson' } };
-
   test.each(['utf8', 'utf16le'] as const)('a JSON body in %s may start with a byte order mark', async (encoding) => {
     await post(Buffer.from('\uFEFF{"value":"Müller"}\r\n', encoding));
 
@@ -76,23 +74,6 @@ describe('text and times as people send them', () => {
     const { status, body } = await post(Buffer.from('[\n{"value":"Müller"}]', 'latin1'));
 
     expect([status, body.detail]).toEqual([400, 'Line 2 of the body: the text is not valid UTF-8. Save it with the encoding UTF-8.']);
-  });
-
-  test('NDJSON may be in UTF-16, and have lines of spaces', async () => {
-    const payload = Buffer.from('\uFEFF{"value":"Müller"}\r\n  \r\n{"value":"b"}', 'utf16le');
-
-    await listener.inject({ method: 'POST', url, payload, ...ndjson });
-
-    expect(values()).toEqual(['Müller', 'b']);
-  });
-
-  test.each([
-    { payload: Buffer.from('\n\n{"value":"Müller"}\n', 'latin1'), detail: 'Line 3: the text is not valid UTF-8' },
-    { payload: Buffer.from('\uFEFF{"value":"\uD800"}\n', 'utf16le'), detail: 'Line 1: from here on, the text is not valid UTF-16' },
-  ])('invalid bytes in NDJSON are refused: $detail', async ({ payload, detail }) => {
-    const { status, body } = await post(payload, ndjson);
-
-    expect([status, body.detail]).toEqual([400, expect.stringContaining(detail)]);
   });
 
   test('a timestamp in seconds is refused, and a date can name the same time in 1970', async () => {
@@ -407,6 +388,27 @@ describe('a stream of records', () => {
         .map((line) => JSON.parse(line));
     return { request, ended, results, problem: () => JSON.parse(text) };
   }
+
+  test('NDJSON may be in UTF-16, and have lines of spaces', async () => {
+    const payload = Buffer.from('\uFEFF{"value":"Müller"}\r\n  \r\n{"value":"b"}', 'utf16le');
+    const { request, ended } = await startStream();
+
+    request.end(payload);
+    await ended;
+
+    expect(values()).toEqual(['Müller', 'b']);
+  });
+
+  test.each([
+    { payload: Buffer.from('\n\n{"value":"Müller"}\n', 'latin1'), detail: 'Line 3: the text is not valid UTF-8' },
+    { payload: Buffer.from('\uFEFF{"value":"\uD800"}\n', 'utf16le'), detail: 'Line 1: from here on, the text is not valid UTF-16' },
+  ])('invalid bytes in NDJSON are refused: $detail', async ({ payload, detail }) => {
+    const { request, ended, problem } = await startStream();
+
+    request.end(payload);
+
+    expect([await ended, problem().detail]).toEqual([400, expect.stringContaining(detail)]);
+  });
 
   test('in a streamed upload, each record gets its result before the request body ends', async () => {
     const { request, ended, results } = await startStream();
