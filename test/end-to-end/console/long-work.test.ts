@@ -158,6 +158,26 @@ describe.skipIf(!hasChromium)('resends and clones in the web console', { timeout
     });
   });
 
+  test('a cancelled clone continues when the user clones to the same name', async () => {
+    await api.createTopic({ name: 'bills', partitions: 1 });
+    await api.writeRecords({ topic: 'bills', records: Array.from({ length: 1_000 }, (_, value) => ({ value })) });
+    const page = await open('bills');
+    const clone = async (action: string) => {
+      await page.getByRole('button', { name: 'Clone' }).click();
+      await page.getByLabel(/^Copy .* with keys/).check();
+      await press(page, action);
+    };
+    await page.route('**/records/copy', (route) => route.abort(), { times: 1 });
+    await clone('Create topic');
+    await shows(page, 'The broker does not respond');
+    await press(page, 'Cancel');
+
+    await clone('Continue the copy');
+
+    await shows(page, 'Created bills-copy.');
+    await expectEachOnce('bills-copy', 1_000);
+  });
+
   describe.skipIf(!thirdParty.deadLetterWriters)('dead letters of other frameworks', () => {
     const original = { partition: 1, key: { base64: '/wA=' }, value: 'not JSON', headers: [['trace', 't1']] as [string, string][] };
 

@@ -59,8 +59,10 @@ export function CreateTopic({ original, onCreated }: CreateTopicProps): JSX.Elem
     [JSON.stringify(topic)],
   );
   const field = error instanceof KafkaHttpError ? fieldOfError[error.code] : undefined;
-  const errorOf = (each: typeof field) => (each === field ? error?.message : undefined);
   const [copiesRecords, setCopiesRecords] = useState(false);
+  // The server decides whether the topic is the target of an earlier copy. It refuses a topic with other records.
+  const continues = copiesRecords && error instanceof KafkaHttpError && error.code === 'TOPIC_ALREADY_EXISTS';
+  const errorOf = (each: typeof field) => (each === field && !continues ? error?.message : undefined);
   const hasTooFewPartitions = copiesRecords && Number(partitions || defaults?.partitions) < original!.partitions;
   /** Undefined until the topic exists. */
   const [progress, setProgress] = useState<Pick<CopyProgress, 'part' | 'copied' | 'note'>>();
@@ -68,7 +70,7 @@ export function CreateTopic({ original, onCreated }: CreateTopicProps): JSX.Elem
     if (copiesRecords && (await api.getTopic({ topic: original!.name })).id !== original!.id)
       throw new Error(`The topic ${original!.name} was deleted and created again in the meantime.`);
     const isApplied = () => api.getTopic({ topic: name }).then((now) => now.partitions === (topic.partitions ?? now.partitions));
-    if (progress === undefined) await attempt(api.createTopic(topic), isApplied);
+    if (progress === undefined && !continues) await attempt(api.createTopic(topic), isApplied);
     if (copiesRecords) {
       setProgress({ part: 0, copied: 0 });
       await requestCopy(original!.name, name, signal, setProgress);
@@ -82,18 +84,27 @@ export function CreateTopic({ original, onCreated }: CreateTopicProps): JSX.Elem
           <progress aria-label="Part of the records that was read" value={progress.part} /> {formatCountOf(progress.copied, 'record')}{' '}
           copied in this attempt. {progress.note}
         </p>
-        <p class="muted">The new topic exists. Cancel stops the copy, and the topic keeps the records copied so far.</p>
+        <p class="muted">
+          The new topic exists. Cancel stops the copy, and the topic keeps the records copied so far. To continue later, clone to the same
+          name.
+        </p>
       </Dialog>
     );
   return (
     <Dialog
       title={original === undefined ? 'Create topic' : `Clone ${original.name}`}
-      action="Create topic"
+      action={continues ? 'Continue the copy' : 'Create topic'}
       isWide
-      isComplete={name !== '' && !isRefusal(error) && !cloned.isLoading && !hasTooFewPartitions}
+      isComplete={name !== '' && (continues || !isRefusal(error)) && !cloned.isLoading && !hasTooFewPartitions}
       submit={submit}
     >
-      {original !== undefined && <p>The new topic gets the same partitions, replicas and settings.</p>}
+      {original !== undefined && (
+        <p>
+          {continues
+            ? `${name} already exists. It keeps its settings, and gets the records that it still lacks.`
+            : 'The new topic gets the same partitions, replicas and settings.'}
+        </p>
+      )}
       <TextField label="Name" value={name} autocomplete="off" required autofocus onChange={setName} error={errorOf('name')} />
       <div class="field-row">
         <TextField
