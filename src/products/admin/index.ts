@@ -54,6 +54,7 @@ export {
   readLastStableOffsets,
   readOffsetBounds,
 } from './list-topics.ts';
+export { refuseMisplacedSettings } from './misplaced-settings.ts';
 export { hasReplicaOutsideIsr, readMoves } from './moves.ts';
 export { TopicInUseError } from './restore/reserve-topic.ts';
 export { findUnfinishedRestore, restoreTopic, type TopicRestoreResult } from './restore/restore-topic.ts';

@@ -137,6 +137,7 @@ export const accessByRoute: Readonly<Record<string, RequiredAccess>> = {
   'GET /v1/cluster': describeCluster,
   'GET /v1/cluster/config': { needs: ['describe-configs cluster'] },
   'PATCH /v1/cluster/config': { needs: ['alter-configs cluster'] },
+  'POST /v1/cluster/config/check': { needs: ['alter-configs cluster'], note: 'To list the records, also DESCRIBE_CONFIGS.' },
   'GET /v1/backup': { needs: ['describe cluster'], note: 'Names the bucket, and the partitions that delay a restore point.' },
   'GET /v1/goals': { needs: ['describe cluster'], note: 'Names the topics of all moves, as ListPartitionReassignments does.' },
   'PUT /v1/goals/retire/{broker}': alterCluster,
@@ -154,6 +155,7 @@ export const accessByRoute: Readonly<Record<string, RequiredAccess>> = {
   'GET /v1/history': describeCluster,
   'GET /v1/brokers/{broker}/config': { needs: ['describe-configs cluster'] },
   'PATCH /v1/brokers/{broker}/config': { needs: ['alter-configs cluster'] },
+  'POST /v1/brokers/{broker}/config/check': { needs: ['alter-configs cluster'], note: 'To list the records, also DESCRIBE_CONFIGS.' },
   'GET /v1/faults': describeCluster,
   'PUT /v1/faults/{broker}': { needs: ['alter cluster'] },
   'GET /v1/topics': {
@@ -170,6 +172,7 @@ export const accessByRoute: Readonly<Record<string, RequiredAccess>> = {
   },
   'GET /v1/topics/{topic}/config': { needs: ['describe-configs topic'] },
   'PATCH /v1/topics/{topic}/config': { needs: ['alter-configs topic'] },
+  'POST /v1/topics/{topic}/config/check': { needs: ['alter-configs topic', 'describe-configs topic', 'describe topic'] },
   'POST /v1/topics/{topic}/records': { needs: ['write topic'] },
   'GET /v1/topics/{topic}/records': { needs: ['read topic'], note: groupOffsetsNeedDescribe },
   'GET /v1/topics/{topic}/partitions/{partition}/records/{offset}': { needs: ['read topic'] },
@@ -177,7 +180,7 @@ export const accessByRoute: Readonly<Record<string, RequiredAccess>> = {
   'DELETE /v1/topics/{topic}/records': { needs: ['delete topic'] },
   'POST /v1/topics/{topic}/records/resend': {
     needs: ['read topic', 'read group', 'write topic', 'write transactionalId'],
-    note: 'The group is `resend-of-TOPIC`, and the transactional ids start with that name. WRITE is for the original topics. For dead letters without a value, also READ on these.',
+    note: 'The group is `resend-of-TOPIC`, and the transactional ids start with that name. WRITE is for the original topics. For dead letters without a value, also READ on these. Unless the request allows these topics, also DESCRIBE and DESCRIBE_CONFIGS on the share group.',
   },
   'POST /v1/topics/{topic}/records/copy': {
     needs: ['read topic', 'write topic', 'read group', 'write transactionalId'],
@@ -197,6 +200,7 @@ export const accessByRoute: Readonly<Record<string, RequiredAccess>> = {
   'GET /v1/groups/{group}/offsets': { needs: ['describe group', 'describe topic'] },
   'GET /v1/groups/{group}/config': { needs: ['describe-configs group'] },
   'PATCH /v1/groups/{group}/config': { needs: ['alter-configs group'] },
+  'POST /v1/groups/{group}/config/check': { needs: ['alter-configs group'] },
   'POST /v1/groups/{group}/offsets/reset': { needs: ['read group', 'read topic'] },
   'DELETE /v1/groups/{group}/offsets': { needs: ['delete group', 'read topic'] },
   'POST /v1/groups/{group}/claims': { needs: ['read group', 'read topic'] },

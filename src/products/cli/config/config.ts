@@ -1,4 +1,4 @@
-import { describeSettings, findSettingLosses } from '#admin';
+import { describeSettings, findSettingLosses, refuseMisplacedSettings } from '#admin';
 import { alterSettings, type Cluster, type Setting, type SettingsOwner, settingsOwnerCodes } from '#client';
 import { KafkaError } from '#protocol';
 import { describeConfigs } from '#protocol/apis/describe-configs.ts';
@@ -68,6 +68,7 @@ async function changeSettings(
 ): Promise<ExitCode> {
   const name = owner.name === '' ? allBrokersName : owner.name;
   await withCluster(flags, async (cluster) => {
+    refuseMisplacedSettings(owner, changes);
     checkSettingNames(Object.keys(changes), await describeExisting(cluster, owner));
     if (!flags.dryRun)
       await confirmLoss(flags, 'Change the settings?', async () => {

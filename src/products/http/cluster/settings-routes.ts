@@ -1,5 +1,5 @@
 import Type, { type Static, type TObject } from 'typebox';
-import { addBrokerDefaults, describeBrokers, describeSettings, findSettingLosses, findTopic } from '#admin';
+import { addBrokerDefaults, describeBrokers, describeSettings, findSettingLosses, findTopic, refuseMisplacedSettings } from '#admin';
 import { alterSettings, type Cluster, ownSourceOf, type Setting, type SettingsOwner } from '#client';
 import { HttpProblem } from '../errors/problem.ts';
 import { jsonRoute, type Route, type RouteTag } from '../route/route.ts';
@@ -111,6 +111,7 @@ export const settingsRoutes: readonly Route[] = paths.flatMap(({ id, subject, ex
     async handle({ params, query, body }, { cluster }) {
       const owner = ownerOf(params as Record<string, string>);
       await requireBroker(cluster, owner);
+      refuseMisplacedSettings(owner, settingsToText(body));
       await alterSettings(cluster, owner, settingsToText(body), { isDryRun: query.dryRun });
       return undefined;
     },
@@ -136,6 +137,7 @@ export const settingsRoutes: readonly Route[] = paths.flatMap(({ id, subject, ex
 /** @returns what the changes would delete @throws KafkaError INVALID_CONFIG */
 async function checkChanges(cluster: Cluster, owner: SettingsOwner, settings: Static<typeof SettingChanges>): Promise<string[]> {
   const changes = settingsToText(settings);
+  refuseMisplacedSettings(owner, changes);
   await alterSettings(cluster, owner, changes, { isDryRun: true });
   return findSettingLosses(cluster, owner, changes);
 }

@@ -182,6 +182,7 @@ export const withoutRecords: readonly string[] = [
   'getBackup',
   ...`getServer getCluster listBrokers getBroker getBrokerMetrics listClients listEvents listFaults injectFaults listTopics createTopic
     getTopic updateTopic deleteTopic listPartitions deleteRecords listTopicGroups getTopicConfig updateTopicConfig getGroupConfig
+    checkBrokerConfig checkClusterConfig checkGroupConfig checkTopicConfig
     updateGroupConfig getBrokerConfig updateBrokerConfig getClusterConfig updateClusterConfig decodeData listGroups getGroup
     deleteGroup getGroupOffsets commitGroupOffsets resetGroupOffsets deleteGroupOffsets listUsers setUser deleteUser listAcls createAcls
     deleteAcls listQuotas updateQuotas createTicket getGoals retireBroker cancelRetirement balanceCluster cancelBalance
