@@ -105,7 +105,7 @@ describe.skipIf(!hasChromium)('the statements of the console', { timeout: 180_00
     await page.getByText('Reset 3 offsets').waitFor();
   });
 
-  test('the reset dialog names a partition without a leader after one retry', async () => {
+  test('the reset dialog names a partition without a leader after one retry, and so does the list of records', async () => {
     await api.createTopic({ name: 'single', partitions: 4, replicationFactor: 1 });
     const { partition } = (await api.listPartitions({ topic: 'single' })).partitions.find(({ leader }) => leader === 3)!;
     await api.commitGroupOffsets({ group: 'offline', offsets: [{ topic: 'single', partition, offset: 0 }] });
@@ -122,6 +122,8 @@ describe.skipIf(!hasChromium)('the statements of the console', { timeout: 180_00
 
     await page.getByRole('dialog').getByText(`Partition single-${partition} has no leader`).waitFor({ timeout: 120_000 });
     expect(requests).toBeLessThanOrEqual(2);
+    await open('/topics/single');
+    await page.getByText(`This list waits for partitions without a leader: ${partition}`).waitFor({ timeout: 120_000 });
   });
 
   test('the page of a topic that was created again does not keep the records of the deleted topic', async () => {

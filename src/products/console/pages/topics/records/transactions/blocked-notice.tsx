@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { listFirst } from '#text';
 import { api, useLoad } from '../../../../api.ts';
 import { formatCount, formatCountOf } from '../../../../format.ts';
 import { Link } from '../../../../router.tsx';
@@ -11,13 +12,20 @@ interface BlockedNoticeProps {
   readonly partition: string;
 }
 
-/** Says that a list of committed records ends early, because a transaction is open. */
+/** Says that a list of committed records waits for a partition without a leader, or ends early because a transaction is open. */
 export function BlockedNotice({ topic, partition: selected }: BlockedNoticeProps): JSX.Element | null {
   const { data } = useLoad((signal) => api.listPartitions({ topic }, { signal }), [topic], { everyMs: refreshMs });
-  const blocked = (data?.partitions ?? []).flatMap(({ partition, lastStableOffset, latestOffset }) => {
+  const shown = (data?.partitions ?? []).filter(({ partition }) => selected === '' || selected.split(',').map(Number).includes(partition));
+  const offline = shown.filter(({ leader }) => leader === null).map(({ partition }) => String(partition));
+  if (offline.length > 0)
+    return (
+      <p class="notice warning">
+        This list waits for partitions without a leader: {listFirst(offline, 10)}. To see records now, choose other partitions.
+      </p>
+    );
+  const blocked = shown.flatMap(({ partition, lastStableOffset, latestOffset }) => {
     const hidden = lastStableOffset === null || latestOffset === null ? 0n : BigInt(latestOffset) - BigInt(lastStableOffset);
-    const isSelected = selected === '' || selected.split(',').map(Number).includes(partition);
-    return isSelected && hidden > 0n ? [{ partition, lastStableOffset, hidden: Number(hidden) }] : [];
+    return hidden > 0n ? [{ partition, lastStableOffset, hidden: Number(hidden) }] : [];
   });
   const [first] = blocked;
   if (first === undefined) return null;
