@@ -129,7 +129,10 @@ describe.each(kinds)('$kind', ({ text, read, has }) => {
     await expect(resultOf(Buffer.from(text, 'utf16le'))).rejects.toThrow('UTF-8');
   });
 
-  test.runIf(/[öü]/.test(text))('in Windows-1252 is refused with its line and the remedy', async () => {
+  // Tokens, keys and certificates are ASCII, and so the same in Windows-1252.
+  if (!/[öü]/.test(text)) return;
+
+  test('in Windows-1252 is refused with its line and the remedy', async () => {
     const line = text.split('\n').findIndex((each) => /[öü]/.test(each)) + 1;
 
     await expect(resultOf(Buffer.from(text, 'latin1'))).rejects.toThrow(`file.txt:${line}: the text is not valid UTF-8. Save it with`);
