@@ -39,7 +39,7 @@ describe.skipIf(!hasChromium)('the actions of the console', { timeout: 120_000 }
   let brokers: BrokersInProcess;
   let api: KafkaHttp;
   let browser: ConsoleBrowser;
-  /** All tests share its cache of the console's files. */
+  /** Shared by all tests, so that the browser caches the console's files. */
   let context: BrowserContext;
   let runs = 0;
 

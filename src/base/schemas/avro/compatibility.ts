@@ -149,7 +149,7 @@ class Checker {
     this.work += candidates.length >> 2;
     const namesake = candidates.find((branch) => nameOf(branch) === nameOf(writer));
     let closest: Problems | undefined;
-    // Try the branches in the order of a real reader. It takes the first one that fits the bytes, whatever they mean there.
+    // Try the branches in Avro's resolution order. A reader takes the first matching branch, and ignores logical types.
     for (const branch of namesake === undefined ? candidates : new Set([namesake, ...candidates])) {
       if (!kindsMatch(branch, writer) || (isNamed(branch) && isNamed(writer) && !namesMatch(branch, writer))) continue;
       const problems = yield { reader: branch, writer, path };

@@ -86,7 +86,9 @@ function splitLookaheads(tokens: readonly string[]): { readonly tokens: readonly
   for (const [index, token] of tokens.entries()) {
     if (tokens[0] !== '^' || (token === '|' && depth === 0)) return [{ tokens, mustMatch: true }];
     depth += token.startsWith('(') ? 1 : token === ')' ? -1 : 0;
-    if (token !== ')' || depth > 0 || !/^\(\?[=!]$/.test(tokens[start]!) || /^[*+?{]/.test(tokens[index + 1] ?? '')) continue;
+    const endsLookahead = token === ')' && depth <= 0 && /^\(\?[=!]$/.test(tokens[start]!);
+    const isRepeated = /^[*+?{]/.test(tokens[index + 1] ?? '');
+    if (!endsLookahead || isRepeated) continue;
     parts.push({ tokens: ['^', '(?:', ...tokens.slice(start + 1, index + 1)], mustMatch: tokens[start] === '(?=' });
     start = index + 1;
   }

@@ -16,7 +16,7 @@ export class LiveTail {
   readonly buffer = new RecordBuffer();
   /** Number of records since the start. */
   received = 0;
-  /** Number of offsets that the topic has deleted before they could be read. */
+  /** Number of offsets that were deleted before they were read. */
   deleted = 0;
   /** How many offsets followed the latest record when it arrived. Counts only offsets that already existed one poll earlier. */
   behind: { readonly partition: number; readonly offsets: number } | undefined;
