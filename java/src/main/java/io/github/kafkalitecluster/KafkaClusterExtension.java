@@ -6,7 +6,6 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -30,7 +29,6 @@ final class KafkaClusterExtension
                 BeforeEachCallback,
                 AfterTestExecutionCallback,
                 AfterEachCallback,
-                AfterAllCallback,
                 ParameterResolver {
     private static final boolean HAS_SPRING =
             ObjectMapping.exists("org.springframework.core.annotation.AnnotatedElementUtils");
@@ -56,6 +54,7 @@ final class KafkaClusterExtension
                             + " needs version 3.2 or later. Upgrade, or start the cluster yourself with TestCluster.builder().");
         }
         if (context.getTestMethod().isEmpty()) {
+            scopeOf(context);
             makeCurrent(context);
         }
         return ConditionEvaluationResult.enabled(null);
@@ -92,12 +91,6 @@ final class KafkaClusterExtension
     }
 
     @Override
-    public void afterAll(ExtensionContext context) {
-        stored(context).ifPresent(ManagedCluster::release);
-        context.getParent().ifPresent(KafkaClusterExtension::makeCurrent);
-    }
-
-    @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
         Stream<Annotation> annotations = Stream.concat(
                 Stream.of(parameter.getParameter().getAnnotations()),
@@ -129,15 +122,21 @@ final class KafkaClusterExtension
     }
 
     private static synchronized ManagedCluster clusterOfClass(ExtensionContext owner) {
-        return stored(owner).filter(TestCluster::isOpen).orElseGet(() -> {
+        ClassScope scope = scopeOf(owner);
+        return Optional.ofNullable(scope.cluster).filter(TestCluster::isOpen).orElseGet(() -> {
             var cluster =
                     ManagedCluster.start(findSettings(owner).orElseThrow(), AnnotationOptions::refusePlaceholders);
-            storeOf(owner).put(ManagedCluster.class, cluster);
+            scope.cluster = cluster;
             cluster.declareTopics(AnnotationOptions::refusePlaceholders);
             // The test may start a Spring Boot application itself.
             cluster.publishAs("spring.kafka.bootstrap-servers");
             return cluster;
         });
+    }
+
+    private static ClassScope scopeOf(ExtensionContext context) {
+        return storeOf(context)
+                .getOrComputeIfAbsent(ClassScope.class, key -> new ClassScope(context), ClassScope.class);
     }
 
     /** The store of exactly this class or test. With a common namespace, it would inherit from the outer class. */
@@ -178,5 +177,27 @@ final class KafkaClusterExtension
         return Stream.iterate(context, each -> each.getTestClass().isPresent(), each -> each.getParent()
                         .orElseThrow())
                 .filter(each -> each.getTestMethod().isEmpty());
+    }
+
+    /**
+     * Ends the cluster of a class after other extensions have closed their applications. JUnit closes a store after all
+     * callbacks, and its first value last. It expects AutoCloseable from version 5.13 on.
+     */
+    private static final class ClassScope implements Store.CloseableResource, AutoCloseable {
+        private final ExtensionContext context;
+        /** Null unless the class has started a cluster. */
+        private volatile ManagedCluster cluster;
+
+        ClassScope(ExtensionContext context) {
+            this.context = context;
+        }
+
+        @Override
+        public void close() {
+            if (cluster != null) {
+                cluster.release();
+            }
+            context.getParent().ifPresent(KafkaClusterExtension::makeCurrent);
+        }
     }
 }
