@@ -103,7 +103,7 @@ final class ExploreRun
         output = new CapturedOutput(number == 1 || !options.fault().isEmpty() || System.getenv("KAFKA_FAULT") != null);
         Application application = cluster.application;
         if (application != null) {
-            cluster.start(application::startInstance);
+            cluster.start(() -> application.startInstance(context.getRequiredTestClass()));
             application.waitUntilReady();
         }
     }
@@ -180,7 +180,9 @@ final class ExploreRun
                 Map.entry("judge", "its own assertions"),
                 Map.entry("start", "TestCluster.start()"),
                 Map.entry("input", "TestCluster.produce()"),
-                Map.entry("database", "a DataSource bean, TestCluster.database() or TestCluster.proxy()"),
+                Map.entry(
+                        "database",
+                        "a DataSource bean with HikariCP or no pool, TestCluster.database() or TestCluster.proxy()"),
                 Map.entry("ownInput", "inputs = \"TOPIC\" to @Explore"),
                 Map.entry("wait", kafka + ".waitForLag(\"GROUP\");" + hint),
                 Map.entry("read", kafka + ".records(\"TOPIC\");" + hint),

@@ -1,10 +1,12 @@
 package io.github.kafkalitecluster;
 
+import java.net.URL;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 
 /** The services of one test. In a run of {@link Explore}, the cluster's process decides when they stop and start. */
 final class Services {
@@ -23,6 +25,8 @@ final class Services {
 
     /** True if the explorer expects that the test has Kafka clients of its own. */
     volatile boolean hasOwnClients;
+    /** True if the service's last call to a database has failed. */
+    private volatile boolean isDatabaseDown;
 
     Services(TestCluster explorer) {
         this.explorer = explorer;
@@ -32,13 +36,38 @@ final class Services {
     static Map<String, String> describe(Throwable error) {
         String name = error.getClass().getSimpleName();
         boolean isClear = error instanceof AssertionError || error instanceof ClusterException;
-        String message =
-                isClear && error.getMessage() != null ? error.getMessage().strip() : error.toString();
-        return Map.of("name", name.contains("Timeout") ? "Timeout" : name, "message", message);
+        String message = !hasMessage(error) ? locate(error) : isClear ? error.getMessage() : error.toString();
+        return Map.of("name", name.contains("Timeout") ? "Timeout" : name, "message", message.strip());
+    }
+
+    private static boolean hasMessage(Throwable error) {
+        return error.getMessage() != null && !error.getMessage().isBlank();
+    }
+
+    /** Describes an error without a message by its class, its place and its cause. */
+    private static String locate(Throwable error) {
+        String place = Stream.of(error.getStackTrace())
+                .filter(Services::isUsersCode)
+                .findFirst()
+                .or(() -> Stream.of(error.getStackTrace()).findFirst())
+                .map(frame -> " at " + frame)
+                .orElse("");
+        return error.getClass().getName() + place + (error.getCause() == null ? "" : ", caused by " + error.getCause());
+    }
+
+    /** Build tools run the user's classes from folders, and libraries from jars. */
+    private static boolean isUsersCode(StackTraceElement frame) {
+        URL file = Services.class.getResource("/" + frame.getClassName().replace('.', '/') + ".class");
+        return file != null && file.getProtocol().equals("file");
     }
 
     boolean isExplored() {
         return explorer != null;
+    }
+
+    /** Whether the calling thread belongs to a service that is being explored. */
+    boolean isService() {
+        return isExplored() && !Boolean.TRUE.equals(isTest.get());
     }
 
     void markTestThread() {
@@ -58,11 +87,20 @@ final class Services {
      */
     boolean useDatabase(String access) {
         // An interrupted thread cannot wait for the answer.
-        boolean isExempt =
-                Boolean.TRUE.equals(isTest.get()) || Thread.currentThread().isInterrupted();
-        return explorer == null
-                || isExempt
-                || explorer.call("useDatabase", "access", access).getAsBoolean();
+        if (!isService() || Thread.currentThread().isInterrupted()) {
+            return true;
+        }
+        boolean succeeds = explorer.call("useDatabase", "access", access).getAsBoolean();
+        isDatabaseDown = !succeeds;
+        return succeeds;
+    }
+
+    /**
+     * Returns false if an attempt to open or check a connection must fail. An outage begins with a failed statement, as
+     * in a busy service. Otherwise, it would depend on timing whether a pool hides the whole outage.
+     */
+    boolean reachDatabase() {
+        return !isDatabaseDown || useDatabase(null);
     }
 
     synchronized void add(Callable<? extends AutoCloseable> service) {
@@ -129,8 +167,21 @@ final class Services {
             tellExplorer("finishAction", "instance", instance, "error", describe(error));
             throw error;
         }
-        tellExplorer(
-                "finishAction", "instance", instance, "canBeKilled", running.get(instance) instanceof ServiceProcess);
+        AutoCloseable started = running.get(instance);
+        if (started instanceof Application.Listeners listeners) {
+            tellExplorer(
+                    "finishAction", "instance", instance, "host", "listeners", "testGroups", listeners.testGroups());
+        } else {
+            boolean isProcess = started instanceof ServiceProcess;
+            tellExplorer(
+                    "finishAction",
+                    "instance",
+                    instance,
+                    "host",
+                    isProcess ? "process" : "thread",
+                    "canBeKilled",
+                    isProcess);
+        }
     }
 
     private void start(Callable<? extends AutoCloseable> service, int instance) throws Exception {

@@ -16,7 +16,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javax.sql.DataSource;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.streams.KafkaStreams;
 import org.springframework.beans.DirectFieldAccessor;
@@ -60,6 +59,7 @@ final class SpringApplication implements Application, ApplicationListener<Applic
     private final Set<ConfigurableApplicationContext> contexts = new CopyOnWriteArraySet<>();
 
     private final TestCluster cluster;
+    private final SpringDataSources dataSources;
     private final Set<SmartLifecycle> suspended = new LinkedHashSet<>();
     /** The consumers that have been ready since their last start. */
     private final Set<SmartLifecycle> ready = ConcurrentHashMap.newKeySet();
@@ -75,9 +75,10 @@ final class SpringApplication implements Application, ApplicationListener<Applic
 
     private boolean hasInstance;
 
-    SpringApplication(ConfigurableApplicationContext context, TestCluster cluster) {
+    SpringApplication(ConfigurableApplicationContext context, TestCluster cluster, SpringDataSources dataSources) {
         this.context = context;
         this.cluster = cluster;
+        this.dataSources = dataSources;
         contexts.add(context);
         slowJoins = cluster.inject(SLOW_JOINS);
     }
@@ -129,19 +130,34 @@ final class SpringApplication implements Application, ApplicationListener<Applic
     }
 
     @Override
-    public synchronized AutoCloseable startInstance() {
+    public synchronized Listeners startInstance(Class<?> testClass) {
         if (hasInstance) {
             throw new IllegalStateException(
                     "a context runs its listeners only once. Start the whole service with TestCluster.start()");
         }
-        if (context.getBeanNamesForType(DataSource.class).length > 0) {
+        if (dataSources.canFail()) {
             cluster.services.tellExplorer("addDatabase");
         }
         List<SmartLifecycle> started = List.copyOf(suspended);
         beforeRun = beforeRun == null ? started : beforeRun;
         resume();
         hasInstance = true;
-        return () -> stopInstance(started);
+        return new Listeners(findTestGroups(testClass), () -> stopInstance(started));
+    }
+
+    /** Includes the listeners that do not run, because the test may start them. */
+    private List<String> findTestGroups(Class<?> testClass) {
+        var groups = new LinkedHashSet<String>();
+        for (SmartLifecycle consumer : consumers()) {
+            if (ObjectMapping.HAS_SPRING_KAFKA
+                    && consumer instanceof MessageListenerContainer container
+                    && (isOrdinary(container) || container.isRunning())
+                    && container.getGroupId() != null
+                    && TestListeners.mayBelongTo(testClass, container)) {
+                groups.add(container.getGroupId());
+            }
+        }
+        return List.copyOf(groups);
     }
 
     private synchronized void stopInstance(List<SmartLifecycle> started) {
@@ -314,6 +330,10 @@ final class SpringApplication implements Application, ApplicationListener<Applic
     }
 
     private List<SmartLifecycle> runningConsumers() {
+        return consumers().stream().filter(SmartLifecycle::isRunning).toList();
+    }
+
+    private List<SmartLifecycle> consumers() {
         if (isClosed()) {
             return List.of();
         }
@@ -328,7 +348,7 @@ final class SpringApplication implements Application, ApplicationListener<Applic
         if (context.containsLocalBean(BINDINGS_BEAN)) {
             consumers.addAll(consumersOfBindings(context.getBean(BINDINGS_BEAN, SmartLifecycle.class)));
         }
-        return consumers.stream().distinct().filter(SmartLifecycle::isRunning).toList();
+        return consumers.stream().distinct().toList();
     }
 
     /** Returns the listener containers of Spring Cloud Stream. Other binders can only be stopped as a whole. */
@@ -341,7 +361,7 @@ final class SpringApplication implements Application, ApplicationListener<Applic
         return containers.isEmpty() ? List.of(bindings) : containers;
     }
 
-    private static Stream<Object> readField(Object owner, String path) {
+    static Stream<Object> readField(Object owner, String path) {
         var fields = new DirectFieldAccessor(owner);
         return Stream.ofNullable(fields.isReadableProperty(path) ? fields.getPropertyValue(path) : null);
     }

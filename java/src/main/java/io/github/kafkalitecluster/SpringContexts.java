@@ -42,6 +42,8 @@ final class SpringContexts implements BeanFactoryPostProcessor {
     /** Null until the context has a cluster of its own. */
     private ManagedCluster cluster;
 
+    private SpringDataSources dataSources;
+
     /** @param evict closes the context, if another one needs its fixed port */
     SpringContexts(ConfigurableApplicationContext context, boolean isExplored, Runnable evict) {
         this.context = context;
@@ -77,12 +79,14 @@ final class SpringContexts implements BeanFactoryPostProcessor {
         }
         cluster = ManagedCluster.start(settings, environment::resolveRequiredPlaceholders);
         cluster.evictOwner = evict;
+        dataSources = new SpringDataSources(cluster);
         var beans = context.getBeanFactory();
         beans.registerSingleton(CLUSTER_BEAN, cluster);
         // The state of Kafka Streams belongs to this cluster's records, and a cached context would lock it.
         Path state = Path.of(System.getProperty("java.io.tmpdir"), "kafka-lite-streams-" + UUID.randomUUID());
         // Spring destroys in reverse order, so the cluster outlives all beans.
         ((DefaultSingletonBeanRegistry) beans).registerDisposableBean(CLUSTER_BEAN, () -> {
+            dataSources.close();
             cluster.release();
             FileSystemUtils.deleteRecursively(state);
         });
@@ -94,7 +98,7 @@ final class SpringContexts implements BeanFactoryPostProcessor {
             beans.registerSingleton("embeddedKafka", SpringEmbeddedBroker.create(() -> cluster));
         }
         if (isExplored) {
-            beans.addBeanPostProcessor(new SpringDataSources(cluster));
+            beans.addBeanPostProcessor(dataSources);
         }
     }
 
@@ -109,7 +113,7 @@ final class SpringContexts implements BeanFactoryPostProcessor {
         }
         if (cluster != null) {
             cluster.declareTopics(environment::resolveRequiredPlaceholders);
-            var application = new SpringApplication(context, cluster);
+            var application = new SpringApplication(context, cluster, dataSources);
             context.addApplicationListener(application);
             cluster.application = application;
         }

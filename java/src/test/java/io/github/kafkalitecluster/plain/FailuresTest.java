@@ -74,6 +74,11 @@ class FailuresTest {
             throw new IllegalStateException("always");
         }
 
+        @Explore
+        void failsWithoutAMessage(TestCluster kafka) {
+            fail(new IllegalStateException("the cause"));
+        }
+
         @Explore(skip = "duplicates")
         void hasAWrongOption(TestCluster kafka) {}
 
@@ -139,6 +144,13 @@ class FailuresTest {
 
         assertEquals(0, events.failed().count(), () -> onlyFailureOf(events));
         assertTrue(ProcessHandle.current().children().noneMatch(child -> child.info().command().orElse("").endsWith("java")));
+    }
+
+    @Test
+    void anErrorWithoutAMessageIsDescribedByItsPlaceAndItsCause() {
+        String report = onlyFailureOf(run("failsWithoutAMessage")).split("\tat ")[0];
+
+        assertContains(report, "AssertionFailedError at " + Examples.class.getName() + ".failsWithoutAMessage(FailuresTest.java:", "the cause");
     }
 
     @Test
