@@ -35,7 +35,6 @@ export function exploreWallet(project: JavaProject): void {
 
 export function fixWallet(project: JavaProject): void {
   project.replace('src/main/java/shop/Wallet.java', /database\.update\("insert .*\n/, findBlock('java'));
-  writeFiles(project, 'fix');
 }
 
 /** Expects that only the explored test has failed, and that the output has these lines in this order. */
@@ -55,7 +54,8 @@ export function expectStory(build: Build, lines: readonly string[]): void {
 /** The distinct lines of the guide's story, without indentation. */
 export const storyLines = [...new Set(story.split('\n').map((line) => line.trim()))].filter((line) => line !== '' && line !== '...');
 
-function writeFiles(project: JavaProject, tag: string): void {
+/** Writes the code blocks that have this tag and name their file. */
+export function writeFiles(project: JavaProject, tag: string): void {
   for (const { code } of blocks.filter((block) => block.tag === tag)) {
     const [, file] = fileComment.exec(code) ?? [];
     if (file !== undefined) project.write(file, code);

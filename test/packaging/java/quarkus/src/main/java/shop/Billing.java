@@ -1,0 +1,15 @@
+package shop;
+
+import jakarta.enterprise.context.ApplicationScoped;
+import org.eclipse.microprofile.reactive.messaging.Incoming;
+import org.eclipse.microprofile.reactive.messaging.Outgoing;
+
+/** Writes an invoice for each order. */
+@ApplicationScoped
+public class Billing {
+    @Incoming("orders")
+    @Outgoing("invoices")
+    String bill(String order) {
+        return "invoice for " + order;
+    }
+}
