@@ -62,7 +62,7 @@ def test_a_later_test_sees_repeats_again(kafka):
     result.stdout.fnmatch_lines(
         ["The test passes without faults, but fails if*", "  > the producer retries*", "Repeat this run: KAFKA_FAULT=*"]
     )
-    result.stdout.fnmatch_lines(["The test survives 1 fault, judged only by its own assertions:"])
+    result.stdout.fnmatch_lines(["The test passed with 1 fault, judged only by its own assertions:"])
 
 
 def test_the_verdict_decides_how_a_failure_is_shown_whatever_its_words(pytester: pytest.Pytester) -> None:
@@ -176,7 +176,7 @@ def test_credits(kafka, complain):
 
     result.assert_outcomes(passed=1, failed=2)
     for name in ["error", "print"]:
-        assert f"The last errors of the service:\n  {name}: cannot save: no route\n" in result.stdout.str()
+        assert f"The last lines of output that look like errors:\n  {name}: cannot save: no route\n" in result.stdout.str()
 
 
 def test_a_process_can_be_killed_and_a_test_without_faults_fails(pytester: pytest.Pytester) -> None:

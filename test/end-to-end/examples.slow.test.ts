@@ -114,7 +114,7 @@ test('the example in docs/explore.md prints the documented report, fails again w
   expect(await runTests('vitest', files)).toEqual({ code: 1, output: expect.stringContaining(story) });
   expect(await runTests('vitest', files, { KAFKA_FAULT: /KAFKA_FAULT='(.*)'/.exec(story)![1] })).toEqual({
     code: 1,
-    output: expect.stringContaining(story.replace(/^The same bug.*\n/m, '')),
+    output: expect.stringContaining(story.replace(/^The test also fails.*\n/m, '')),
   });
   expect(await runTests('vitest', { ...files, 'wallet.ts': wallet.replace('database.set', `${walletFix}$&`) })).toMatchObject({ code: 0 });
 });

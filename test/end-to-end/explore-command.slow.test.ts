@@ -6,7 +6,7 @@ import { codeBlocksOf } from '../support/pages.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 
-const passed = { code: 0, stdout: expect.stringMatching(/^The service survives /), leftovers: [] };
+const passed = { code: 0, stdout: expect.stringMatching(/^The service passed with /), leftovers: [] };
 
 describe('a correct service', () => {
   test('with the init file of docs/explore.md, explore prints the documented summary', { timeout: 400_000 }, async () => {
@@ -27,11 +27,11 @@ describe('a correct service', () => {
     expect(first).toBe('Running the service twice without faults.');
     expect(progress.map((line) => line.split(' ')[0])).toEqual(progress.map((_, index) => `${index + 1}/${progress.length}`));
     expect(result.stdout).toContain(
-      `The service survives ${progress.length} faults, judged only by the records of invoices:\n  restart:orders#1\n`,
+      `The service passed with ${progress.length} faults, judged only by the records of invoices:\n  restart:orders#1\n`,
     );
     expect(result.stdout).toContain('No database was compared');
     expect(result.stdout).toContain('  crash:invoices#1\n');
-    expect(result.stdout).toContain('Not tried: restart:orders#2, duplicate (skipped).\n');
+    expect(result.stdout).toContain('\nNot tried: restart:orders#2, duplicate, ');
   });
 
   test('explore restarts a service that exits after a failed write', async () => {

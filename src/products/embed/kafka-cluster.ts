@@ -239,7 +239,7 @@ export class KafkaCluster implements AsyncDisposable {
   /**
    * Finds bugs in a service. Runs a test without faults, and then once for each fault that Apache Kafka may
    * cause. The test's own assertions decide whether a run passes. The cluster is reset between the runs. See docs/explore.md.
-   * @returns the faults that the test has survived
+   * @returns the faults with which the test has passed
    * @throws ExploreError if a bug is found, or no fault can be judged. The error describes each bug step by step
    */
   async explore(test: (run: ExploreRun) => unknown, options: ExploreOptions = {}): Promise<Exploration> {

@@ -51,7 +51,7 @@ const outbox = {
   schema: `
     create table orders (id text primary key, customer text not null, cents integer not null);
     create table outbox (id serial primary key, key text not null, value text not null, sent_at timestamptz)`,
-  bugs: [{ name: 'marks-as-sent', fault: 'failed-write:orders#1', diagnosis: 'The failed write was never repeated' }],
+  bugs: [{ name: 'marks-as-sent', fault: 'failed-write:orders#1', diagnosis: 'remove a row from an outbox, only after' }],
   kinds: ['database-outage', 'failed-write', 'retriable-error'],
 } as const;
 
@@ -72,10 +72,10 @@ export const examples: readonly Example[] = [
       {
         name: 'books-twice',
         fault: 'redelivery:payments-0@0',
-        diagnosis: 'Store an id with each result',
+        diagnosis: 'Add a check for repeats',
         otherDiagnoses: ['Recognize a repeat by an id'],
       },
-      { name: 'swallows-error', fault: 'database-outage:payments#1', diagnosis: 'committed, although the database has failed' },
+      { name: 'swallows-error', fault: 'database-outage:payments#1', diagnosis: 'retry with pauses until it is back' },
     ],
     kinds: [
       'redelivery',

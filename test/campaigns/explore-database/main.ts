@@ -69,7 +69,7 @@ async function exploreAndReport(attempt: Attempt): Promise<void> {
   try {
     const verdict = await explore(attempt);
     checkVerdict(attempt, verdict);
-    const result = verdict.passed ? /survives \d+ faults?/.exec(verdict.summary)![0] : 'found';
+    const result = verdict.passed ? /passed with \d+ faults?/.exec(verdict.summary)![0] : 'found';
     const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
     console.log(`${name}: ${result} in ${seconds} s${values.stories ? `\n${textOf(verdict)}\n` : ''}`);
   } catch (error) {

@@ -4,20 +4,19 @@ import type { ExploreOptions } from '#embed';
 /** A phrase from the explanation of each type of bug. */
 const explanations = {
   state: 'loses what it keeps in memory',
-  repeat: 'Store an id with each result',
+  repeat: 'Add a check for repeats',
   transaction: 'commit the offsets in one transaction',
   duplicate: 'Recognize a repeat by an id',
-  stopped: 'this consumer did not return',
-  loss: 'its output was never written',
+  stopped: 'must go on after an error',
+  loss: 'was never stored.\nCommit an offset, or remove',
   order: 'Enable idempotence',
   gaps: 'never count them',
   tombstone: 'Handle a null value',
   late: 'only within one partition',
-  stalled: 'left records uncommitted',
-  downtime: 'never fetched that record',
-  database: 'although the database has failed',
-  dropped: 'never repeated',
-  unparsable: 'One bad record stops its partition',
+  downtime: 'never delivered.\nCommit offsets in a group',
+  database: 'retry with pauses until it is back',
+  dropped: 'remove a row from an outbox, only after',
+  unparsable: 'One bad record can stop its partition',
   added: 'Each partition has its own offsets',
   stale: 'State in memory is stale',
   halfDone: 'Make all steps in one transaction',
@@ -123,7 +122,7 @@ const byClient: Record<string, Omit<Example, 'client'>[]> = {
   ],
   aiokafka: [
     { service: 'relay' },
-    { service: 'fatal-commit', bug: ['session-expiry:orders-0@0', 'stalled'] },
+    { service: 'fatal-commit', bug: ['session-expiry:orders-0@0', 'stopped'] },
     { service: 'no-group', scenario: 'without-group', bug: ['downtime:orders#2', 'downtime'] },
     { service: 'counted-twice', scenario: 'waits-for-lag', bug: ['redelivery:orders-0@0', 'repeat'] },
     { service: 'ignored-save', scenario: 'waits-for-lag', bug: ['database-outage:orders#1', 'database'] },
@@ -141,11 +140,11 @@ export function findExample(client: string, service: string): Example {
   return example;
 }
 
-/** @throws unless a correct service has survived a fault, or a faulty one has failed with its kind of fault and its explanation */
+/** @throws unless a correct service has passed with a fault, or a faulty one has failed with its kind of fault and its explanation */
 export function checkVerdict({ example, hasBug }: Attempt, { hasPassed, text }: Verdict): void {
   if (!hasBug) {
     assert(hasPassed, `A correct service was blamed.\n${text}`);
-    assert(text.includes('The test survives'), `No fault has happened.\n${text}`);
+    assert(text.includes('The test passed with'), `No fault has happened.\n${text}`);
     return;
   }
   assert(!hasPassed, `The bug was missed.\n${text}`);

@@ -41,7 +41,7 @@ async function exploreAndReport(attempt: Attempt): Promise<void> {
   try {
     const verdict = await exploreInProcess(attempt);
     checkVerdict(attempt, verdict);
-    const result = verdict.hasPassed ? /survives \d+ faults?/.exec(verdict.text)![0] : 'found';
+    const result = verdict.hasPassed ? /passed with \d+ faults?/.exec(verdict.text)![0] : 'found';
     console.log(`${name}: ${result} in ${(verdict.durationMs / 1000).toFixed(1)} s${values.stories ? `\n${verdict.text}\n` : ''}`);
   } catch (error) {
     console.log(`PROBLEM: ${name}: ${(error as Error).message}\n`);

@@ -43,7 +43,7 @@ Examples:
   kafka-lite-cluster explore --init kafka.yaml -- java -jar billing.jar
   kafka-lite-cluster explore --init kafka.yaml --database postgres://app@localhost:5432/shop \\
     --reset 'psql $DATABASE_URL -f reset.sql' --dump 'psql $DATABASE_URL -Atc "select name, cents from accounts"' -- ./wallet
-${exitCodesHelp({ 0: 'the service has survived all faults', 1: 'a bug was found, or no fault could be judged', 3: null, 4: null })}`,
+${exitCodesHelp({ 0: 'the service has passed with all faults that were judged', 1: 'a bug was found, or no fault could be judged', 3: null, 4: null })}`,
     )
     .runs(async () => {
       if (words === undefined || words.length === 0 || explore.args.length !== words.length)

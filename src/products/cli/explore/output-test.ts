@@ -178,7 +178,7 @@ export class OutputTest {
   /** Records the results of the first run as the expected ones. */
   async #learn(run: Run): Promise<void> {
     const { inputs, dump, ignored } = this.#options;
-    const findWritten = () => [...run.trace.written.keys()].filter((topic) => !isSystemTopic(topic));
+    const findWritten = () => [...run.trace.stored.keys()].filter((topic) => !isSystemTopic(topic));
     const findResults = () => findWritten().filter((topic) => !ignored.includes(topic));
     const readAll = async () => new Map(await Promise.all(findResults().map(async (topic) => [topic, await this.#read(topic)] as const)));
     // Also wait for output records, because a service may commit its offsets before it writes its output.

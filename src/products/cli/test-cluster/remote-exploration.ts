@@ -22,8 +22,9 @@ type Verdict =
 export interface ActionResult {
   readonly instance: number;
   readonly error?: RemoteError | null;
-  /** True if the started instance is a process. */
-  readonly canBeKilled?: boolean;
+  /** Where the started instance runs. `listeners` are those of a Spring context, and `testGroups` may belong to the test. */
+  readonly host?: 'process' | 'thread' | 'listeners' | undefined;
+  readonly testGroups?: readonly string[] | undefined;
 }
 
 /**
@@ -64,7 +65,7 @@ export class RemoteExploration {
     const first = Promise.withResolvers<Action>();
     const service = this.#services++;
     let send = first.resolve;
-    const start = async (): Promise<Service> => {
+    const start = async (): Promise<Service & Pick<ActionResult, 'host' | 'testGroups'>> => {
       const instance = ++this.#instances;
       const exit = Promise.withResolvers<string>();
       const ask = (type: 'start' | 'stop' | 'kill') => {
@@ -75,8 +76,8 @@ export class RemoteExploration {
         return result.promise;
       };
       this.#exits.set(instance, exit);
-      const { canBeKilled } = await ask('start');
-      return { stop: () => ask('stop'), exited: exit.promise, ...(canBeKilled && { kill: () => ask('kill') }) };
+      const { host, testGroups } = await ask('start');
+      return { stop: () => ask('stop'), exited: exit.promise, host, testGroups, ...(host === 'process' && { kill: () => ask('kill') }) };
     };
     this.#run!.supervisor.add(start).catch(first.reject);
     return first.promise;

@@ -83,13 +83,13 @@ export interface ExploreRun {
 
 /** The result of a test that has passed all runs. */
 export interface Exploration {
-  /** The names of the faults that happened, and after which the service recovered and the test's assertions passed. */
+  /** The faults with which the test has passed. `summary` says where the explorer has helped, or has caused only a part of a fault. */
   readonly survived: readonly string[];
   /** The faults whose runs prove nothing, each with a reason. For example, the test ended before the service had recovered. */
   readonly notJudged: readonly { readonly fault: string; readonly reason: string }[];
   /** The faults that got no run, each with a reason. */
   readonly notTried: Exploration['notJudged'];
-  /** These three lists as text. */
+  /** The result as a short text. */
   readonly summary: string;
 }
 

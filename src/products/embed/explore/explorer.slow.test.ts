@@ -212,7 +212,7 @@ test('a report shows what the service has printed about the fault, but not its u
   };
 
   await expect(cluster.explore(saving, { fault: 'database-outage:orders#1' })).rejects.toThrow(
-    /\nThe last errors of the service:\n {2}dropped paid: ECONNREFUSED$/,
+    /\nThe last lines of output that look like errors:\n {2}dropped paid: ECONNREFUSED$/,
   );
   expect(console.error).toBe(printing);
   printing.mockRestore();
@@ -274,7 +274,9 @@ test('an uncaught error after a fault counts as a crash of the service, and the 
     })(run);
   };
 
-  expect((await cluster.explore(crashing, { fault: 'duplicate:orders#1' })).summary).toMatch(/survives 1 fault.*has crashed/s);
+  expect((await cluster.explore(crashing, { fault: 'duplicate:orders#1' })).summary).toMatch(
+    /passed with 1 fault.*but only after .* which had crashed/s,
+  );
   expect(starts).toBe(2);
 });
 
@@ -327,7 +329,9 @@ test('a service whose handler has crashed is not blamed if its stop function wai
     expect(saved.size).toBe(1);
   };
 
-  expect((await cluster.explore(crashing, { fault: 'database-outage:orders#1' })).summary).toMatch(/survives 1 fault.*has crashed/s);
+  expect((await cluster.explore(crashing, { fault: 'database-outage:orders#1' })).summary).toMatch(
+    /passed with 1 fault.*but only after .* which had crashed/s,
+  );
 });
 
 test('a service that still calls its database after the test does not survive, although it has committed', async () => {
@@ -346,6 +350,100 @@ test('a service that still calls its database after the test does not survive, a
   };
 
   await expect(cluster.explore(committingEarly, { fault: 'duplicate:orders#1' })).rejects.toThrow('still at work when the test ended');
+});
+
+/** Handles records in a loop that an error ends. kafkajs fetches ahead, and the loop commits by itself. */
+async function startLoop({ brokers }: KafkaCluster, groupId: string, topic: string, handle: (value: string) => unknown, commits = true) {
+  const consumer = new Kafka({ brokers, logLevel: logLevel.NOTHING }).consumer({ groupId });
+  const ended = Promise.withResolvers<string>();
+  let loop: Promise<unknown> = Promise.resolve();
+  await consumer.subscribe({ topic, fromBeginning: true });
+  await consumer.run({
+    autoCommit: false,
+    async eachMessage({ partition, message }) {
+      const commit = () => commits && consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }]);
+      loop = loop.then(() => handle(String(message.value))).then(commit);
+      loop.catch((error) => ended.resolve(String(error)));
+    },
+  });
+  return { stop: () => consumer.disconnect(), ended: ended.promise };
+}
+
+test.each([
+  { exits: false, result: /^The test passes without faults, but fails if the database .*has seen no crash.*must also end the process/s },
+  { exits: true, result: /^The test passed .*orders#1, but only after explore had restarted the service, which had crashed/s },
+])('if an outage ends the loop of a consumer, the report says so (its process exits: $exits)', async ({ exits, result }) => {
+  await using cluster = await startCluster({ topics });
+  const saving = async (run: ExploreRun) => {
+    const saved = run.database(new Set<string>());
+    await run.start(async () => {
+      const { stop, ended } = await startLoop(cluster, 'archive', 'orders', (order) => saved.add(order));
+      return { stop, ...(exits && { exited: ended }) };
+    });
+    await cluster.produce('orders', 'paid');
+    await cluster.waitFor.lag('archive', 0);
+    expect(saved.size).toBe(1);
+  };
+
+  const exploring = cluster.explore(saving, { fault: 'database-outage:orders#1' });
+
+  expect(await exploring.then(({ summary }) => summary).catch(({ message }) => message)).toMatch(result);
+});
+
+test('a service that retries only after 20 s is neither blamed nor restarted', async () => {
+  await using cluster = await startCluster({ topics });
+  const saving = async (run: ExploreRun) => {
+    const saved = run.database(new Set<string>());
+    const save = async (order: string) => saved.add(order);
+    const saveLater = (order: string) => pause(20_000).then(() => save(order));
+    await run.start(() => startLoop(cluster, 'archive', 'orders', (order) => save(order).catch(() => saveLater(order))));
+    await cluster.produce('orders', 'paid');
+    await cluster.waitFor.lag('archive', 0);
+    expect(saved.size).toBe(1);
+  };
+
+  expect((await cluster.explore(saving, { fault: 'database-outage:orders#1' })).summary).toMatch(/\n {2}database-outage:orders#1$/);
+});
+
+test.each([true, false])('a wait for the first group also covers a slow second one (it commits: %s)', async (commits) => {
+  await using cluster = await startCluster({ topics });
+  const mailing = async (run: ExploreRun) => {
+    const mails: string[] = [];
+    await run.start(() => startRelay(cluster));
+    await run.start(() => startLoop(cluster, 'mailer', 'invoices', (invoice) => pause(1_500).then(() => mails.push(invoice)), commits));
+    await cluster.produce('orders', 'paid');
+    await cluster.waitFor.lag('relay', 0);
+    await vi.waitFor(() => expect(mails).not.toEqual([]), { timeout: 30_000 });
+    expect(mails).toEqual(['paid']);
+  };
+
+  await expect(cluster.explore(mailing, { fault: 'duplicate:orders#1' })).rejects.toMatchObject({ verdict: 'bug' });
+});
+
+test("a relay is not blamed for the repeats that the test's own consumer gets, also without the option inputs", async () => {
+  await using cluster = await startCluster({ topics });
+  const reading = async (run: ExploreRun) => {
+    const invoices: string[] = [];
+    await run.start(() => startRelay(cluster));
+    const { stop } = await startLoop(cluster, 'test', 'invoices', (invoice) => invoices.push(invoice));
+    await cluster.produce('orders', 'paid');
+    await cluster.waitFor.lag('relay', 0);
+    await cluster.waitFor.lag('test', 0).finally(stop);
+    expect(invoices).toEqual(['paid']);
+  };
+
+  await expect(cluster.explore(reading, { fault: 'duplicate:orders#1' })).rejects.toMatchObject({
+    verdict: 'not-judged',
+    message: expect.stringContaining("read with await cluster.records('invoices')"),
+  });
+});
+
+test("the summary says that a restart in the test's process keeps global variables", async () => {
+  await using cluster = await startCluster({ topics });
+
+  expect((await cluster.explore(relayTest(cluster), { fault: 'redelivery:orders-0@0' })).summary).toMatch(
+    /\n {2}redelivery:orders-0@0, but the new instance had the global variables of the old one$/,
+  );
 });
 
 test('a mistyped input topic is an error', async () => {

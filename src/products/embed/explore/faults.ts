@@ -7,10 +7,11 @@ import { ignoreError } from '#platform';
 import type { ProduceRequest } from '#protocol/apis/produce.ts';
 import { untilSameMetadata } from '../apply-set-up.ts';
 import type { ProducedRecord } from '../produce-records.ts';
+import { advice } from './advice.ts';
 import type { FaultKind } from './api.ts';
-import { diagnoseInterruption, diagnoseOutage, diagnoseRepeat, diagnoses, diagnoseWrite, excuseDeadLetter } from './evidence.ts';
+import { findHistory } from './history.ts';
 import { killAt, pauseAt, Takeover } from './instances.ts';
-import type { Input } from './observation.ts';
+import type { Input, Observation, RunResult } from './observation.ts';
 import { roleOfTopic } from './patterns.ts';
 import { restoreOrderAcrossKeys } from './repeats.ts';
 import {
@@ -32,7 +33,6 @@ import * as targets from './targets.ts';
 import { clientPauseMs, clientTimerMs, retryMs, settleMs } from './times.ts';
 import type { Step, Write } from './trace.ts';
 
-const noGroup = 'no consumer group of the service was running when the test ended';
 /** Consent to a second instance. */
 const sideBySide = () => 'two instances of the service can run side by side';
 
@@ -53,10 +53,10 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
         stage.story.happen('the service is restarted');
         await stage.supervisor.restart();
       }),
-    diagnosis: (evidence) =>
-      evidence.hasRedelivered || evidence.lacksDelivery
-        ? diagnoseRepeat(evidence)
-        : 'Each record was delivered once, so the restart itself has changed the result. A service loses what it keeps in memory. Store that state before the commit, or rebuild it at the start.',
+    advice: {
+      repeated: advice.repeat,
+      once: 'A service loses what it keeps in memory. If it has such state, store it before the commit, or rebuild it at the start.',
+    },
   },
 
   redelivery: {
@@ -65,6 +65,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     plan: restarting,
     inject(stage, partition, offset) {
       const { progress, story } = stage;
+      stage.trace.noteHit(partition, offset);
       let phase: Phase<'handling' | 'committed' | 'refused'> = 'armed';
       const covers = (commit: { partition: string; offset: number }) => commit.partition === partition && commit.offset > offset;
       return {
@@ -96,7 +97,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
         },
       };
     },
-    diagnosis: diagnoseRepeat,
+    advice: { repeated: advice.repeat },
   },
 
   duplicate: {
@@ -105,15 +106,14 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     // Transactions do not remove duplicates that another producer has written, so exactly once assumes that there are none.
     plan: ({ places, isExactlyOnce }) => (isExactlyOnce ? [] : places),
     inject: (stage, topic, number) =>
-      atInput(stage, topic, number, async ({ input, write }) => {
+      atInput(stage, topic, number, async ({ input, partition, write }) => {
         await write();
+        stage.trace.noteHit(partition);
         stage.story.happen('the producer retries, and writes the last record again');
         await stage.write(input);
       }),
-    diagnosis: ({ lacksOutput }) =>
-      lacksOutput
-        ? undefined
-        : "A producer that retries can write a record twice, at two offsets. Recognize a repeat by an id in the record. If your producers never do that, skip the fault 'duplicate'.",
+    advice:
+      "A producer that retries can write a record twice, at two offsets. Recognize a repeat by an id in the record, or correct that check. If your producers never retry, skip the fault 'duplicate'.",
   },
 
   'session-expiry': {
@@ -121,7 +121,8 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     target: targets.offsets,
     plan: ({ baseline }) =>
       targets.some(targets.someOfEach(targets.deliveriesToServices(baseline).map(({ partition: place, from: at }) => ({ place, at })))),
-    inject({ baseline, progress, story, supervisor }, partition, offset) {
+    inject({ baseline, progress, story, supervisor, trace }, partition, offset) {
+      trace.noteHit(partition, offset);
       let isArmed = true;
       return {
         async deliver(delivery): Promise<undefined> {
@@ -138,7 +139,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
         },
       };
     },
-    diagnosis: diagnoseRepeat,
+    advice: { repeated: advice.repeat },
   },
 
   downtime: {
@@ -153,14 +154,15 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
           return write();
         });
       }),
-    diagnosis: (evidence) =>
-      evidence.lacksDelivery
-        ? "The service has never fetched that record. Commit offsets in a group with a fixed id, and continue from them. If the service needs only live records, skip the fault 'downtime'."
-        : diagnoseRepeat(evidence),
+    advice: {
+      repeated: advice.repeat,
+      missed:
+        "Commit offsets in a group with a fixed id, and continue from them. If the service needs only live records, skip the fault 'downtime'.",
+    },
   },
 
   'database-outage': {
-    condition: 'the database is unavailable for a moment',
+    condition: `the database is unavailable for up to ${retryMs / 1000} s`,
     target: targets.work,
     plan: (test) =>
       targets.explainNoDatabase(test.wording, test.baseline) ?? restarting({ ...test, places: targets.someOfEach(test.places, 2) }),
@@ -171,7 +173,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
           await progress.untilReadyFor(partition);
           await playOutage(stage, write);
         });
-      return onWrite(topic, number, async (received) => {
+      return onWrite(stage, topic, number, async (received) => {
         const { promise: begun, resolve } = Promise.withResolvers<void>();
         // Hold the write until the test only waits. Otherwise the outage could fail a call of the test to the service.
         const playing = progress.play(
@@ -182,11 +184,11 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
       });
     },
     excuse: excuseDeadLetter,
-    diagnosis: diagnoseOutage,
+    advice: { abandoned: advice.outage },
   },
 
   'failed-write': {
-    condition: 'a write fails',
+    condition: 'a write fails, and the service is restarted',
     target: targets.writes,
     plan: restarting,
     inject(stage, topic, number) {
@@ -205,6 +207,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
           for (const content of hit.contents) failed.add(content);
           if (phase === 'armed') {
             phase = 'failing';
+            trace.events.push({ type: 'hit', write: hit });
             stage.story.happen(`the next write to ${topic} fails, and so do its retries`);
             void progress.play(async () => {
               // Wait for the periodic commit before restarting the service, because the service may not commit when it stops. Without a
@@ -217,6 +220,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
                 () => progress.isTestWaiting && progress.isQuiet(2 * progress.quietMs + recoveryMs),
                 retryMs + recoveryMs,
               );
+              stage.story.remarks.add('explore restarted the service after the failed write');
               // Let writes succeed soon after the service is told to stop, so that a handler that retries forever can finish.
               await restartAndEnd(stage, clientPauseMs, () => (phase = 'over'));
             });
@@ -226,7 +230,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
       };
     },
     excuse: excuseDeadLetter,
-    diagnosis: diagnoseWrite,
+    advice: { lost: advice.loss },
   },
 
   'retriable-error': {
@@ -234,13 +238,13 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     target: targets.writes,
     plan: restarting,
     inject: (stage, topic, number) =>
-      onWrite(topic, number, (received) => {
+      onWrite(stage, topic, number, (received) => {
         stage.story.happen(`the next write to ${topic} fails once, as when a broker restarts`);
         void stage.progress.play(() => untilRetried(stage));
         return reject(stage, received, topic, 'NOT_ENOUGH_REPLICAS');
       }),
     excuse: excuseDeadLetter,
-    diagnosis: diagnoseWrite,
+    advice: { lost: advice.loss, once: advice.order },
   },
 
   'lost-response': {
@@ -248,7 +252,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     target: targets.writes,
     plan: (test) => (test.isExactlyOnce ? restarting(test) : []),
     inject: (stage, topic, number) =>
-      onWrite(topic, number, async (received) => {
+      onWrite(stage, topic, number, async (received) => {
         stage.story.happen(`the next write to ${topic} succeeds, but its response is lost`);
         void stage.progress.play(() => untilRetried(stage));
         await received.serve();
@@ -256,7 +260,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
         // client assume that all brokers are down. A transaction can then hang (librdkafka #5511).
         return reject(stage, received, topic, 'REQUEST_TIMED_OUT');
       }),
-    diagnosis: (evidence) => diagnoseWrite({ ...evidence, lacksOutput: false }),
+    advice: { lost: advice.loss, once: advice.order },
   },
 
   crash: {
@@ -265,7 +269,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     plan: ({ baseline, places }) =>
       baseline.services === 'killable' ? places.filter(({ place }, index) => place !== places[index - 1]?.place) : [],
     inject: (stage, topic, number) => killAt(stage, ({ writes }) => findWrite(writes, topic, number) !== undefined),
-    diagnosis: diagnoseWrite,
+    advice: { lost: advice.loss },
   },
 
   'offset-gaps': {
@@ -281,7 +285,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
         return produced;
       },
     }),
-    diagnosis: 'Transactions and compaction leave gaps between offsets. Use the offsets that you have received, and never count them.',
+    advice: 'Transactions and compaction leave gaps between offsets. Use the offsets that you have received, and never count them.',
   },
 
   tombstone: {
@@ -290,7 +294,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     plan: ({ baseline: { compactedTopics }, places }) => places.filter(({ place }) => compactedTopics.includes(place)),
     inject: (stage, topic) =>
       beforeInput(stage, topic, 1, { text: `a tombstone for the key of the first record arrives in ${topic}`, createValue: () => null }),
-    diagnosis: 'In a compacted topic, a record without a value deletes its key. Handle a null value.',
+    advice: 'In a compacted topic, a record without a value deletes its key. Handle a null value.',
   },
 
   'unparsable-record': {
@@ -298,7 +302,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     target: targets.inputTopics,
     plan({ baseline, places }) {
       const damageable = places.filter(({ place }) => damage(baseline.inputs.find(({ topic }) => topic === place)!.record));
-      return damageable.length > 0 ? damageable : 'the input is plain text, which has no format to violate';
+      return damageable.length > 0 ? damageable : { reason: 'the input is plain text, which has no format to violate' };
     },
     // A dead-letter topic shows that the service is meant to go on.
     consent: ({ contents }) =>
@@ -310,10 +314,12 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
         text: `a damaged copy of the first record arrives in ${topic}`,
         createValue: (record) => damage(record)!,
       }),
-    excuse: ({ failure, isStalled }) =>
-      failure.type === 'test' && !isStalled ? 'the service has gone on, but its reaction to the record changes the result' : undefined,
-    diagnosis:
-      "One bad record stops its partition. Catch the error, write the record to a dead-letter topic, and go on. If stopping is intended, skip the fault 'unparsable-record'.",
+    excuse: (result, baseline) =>
+      result.failure!.type === 'test' && findHistory(result, baseline).fate === 'once'
+        ? 'the service has gone on, but its reaction to the record changes the result'
+        : undefined,
+    advice:
+      "One bad record can stop its partition. Catch the error, write the record to a dead-letter topic, and go on. If stopping is intended, skip the fault 'unparsable-record'.",
   },
 
   'late-partition': {
@@ -350,7 +356,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
         show: restoreOrderAcrossKeys,
       };
     },
-    diagnosis:
+    advice:
       'Kafka keeps an order only within one partition. Keep a record until the one that it depends on has arrived, or write both with the same key to the same topic.',
   },
 
@@ -365,7 +371,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
       const isAlone = (input: Input) =>
         keyOf(input) === undefined || test.baseline.inputs.every((other) => other === input || keyOf(other) !== keyOf(input));
       const places = lastInputs(test, (input, index) => index > 0 && isAlone(input));
-      return places.length > 0 ? restarting({ ...test, places }) : 'it needs a later input record with a key of its own';
+      return places.length > 0 ? restarting({ ...test, places }) : { reason: 'it needs a later input record with a key of its own' };
     },
     inject(stage, topic, number) {
       const { cluster, progress, trace } = stage;
@@ -375,6 +381,8 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
           added = input.topic.partitions.length;
           const name = nameOf({ topic, partition: added });
           await progress.untilReadyFor(partition);
+          trace.noteHit(name);
+          stage.story.remarks.add('explore restarted the service, so that it saw the new partition');
           // Restart the service, because a client takes minutes to notice a new partition.
           await stage.supervisor.restart('stop', async () => {
             await addPartitions(cluster, topic, added + 1);
@@ -391,19 +399,19 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
         undo: async () => void (added > 0 && (await recreateTopic(stage, topic, added))),
       };
     },
-    diagnosis: (evidence) =>
-      diagnoseRepeat(evidence) ??
-      'The result changes if a record is in a new partition. Each partition has its own offsets, from 0. If the service stores an offset, it must store the partition too.',
+    advice: {
+      repeated: advice.repeat,
+      once: 'Each partition has its own offsets, from 0. If the service stores an offset, it must store the partition too.',
+    },
   },
 
   'second-instance': {
     condition: 'a second instance takes a partition, and gives it back',
     target: targets.inputs,
     plan(test) {
-      if (test.baseline.readers === 0) return noGroup;
       // Prefer a record between two others. The first instance then works before and after the second one.
       const middle = test.places.filter(({ at }) => at === 2);
-      return restarting({ ...test, places: middle.length > 0 ? middle : test.places });
+      return besideFirst({ ...test, places: middle.length > 0 ? middle : test.places });
     },
     consent: sideBySide,
     inject(stage, topic, number) {
@@ -414,10 +422,10 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
       });
       return { ...takeover.hooks, ...atRecord };
     },
-    diagnosis: (evidence) =>
-      evidence.hasRedelivered || evidence.lacksDelivery
-        ? diagnoseRepeat(evidence)
-        : 'Each record was delivered once, but not to the same instance. State in memory is stale after a partition has been elsewhere. If the service has such state, drop it when partitions are assigned.',
+    advice: {
+      repeated: advice.repeat,
+      once: 'State in memory is stale after a partition has been elsewhere. If the service has such state, drop it when partitions are assigned.',
+    },
   },
 
   'handler-outage': {
@@ -431,12 +439,14 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
         : undefined,
     inject: (stage, place, number) => ({
       step(step) {
-        if (isStep(place, number)(step)) void stage.progress.play(() => playOutage(stage, () => {}, `, just before call ${number}`));
+        if (!isStep(place, number)(step)) return undefined;
+        stage.trace.events.push({ type: 'hit' });
+        void stage.progress.play(() => playOutage(stage, () => {}, `, just before call ${number}`));
         return undefined;
       },
     }),
     excuse: excuseDeadLetter,
-    diagnosis: (evidence) => diagnoseOutage(evidence) ?? diagnoseInterruption(evidence),
+    advice: { abandoned: advice.outage, repeated: advice.halfDone },
   },
 
   'handler-crash': {
@@ -444,17 +454,24 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     target: targets.calls,
     plan: (test) => (test.baseline.services === 'killable' ? holdable(test) : []),
     inject: (stage, place, number) => killAt(stage, isStep(place, number)),
-    diagnosis: (evidence) => diagnoseInterruption(evidence) ?? (evidence.hasCommitted ? diagnoses.earlyCommit : undefined),
+    advice: {
+      repeated: advice.halfDone,
+      abandoned:
+        'A record is lost if it was committed before its handler had finished. Commit only after the work. Many clients commit automatically before that.',
+    },
   },
 
   'handler-pause': {
     condition: 'a handler pauses while a second instance handles the same record',
     target: targets.lastSteps,
-    plan: (test) => (test.baseline.readers === 0 ? noGroup : restarting({ ...test, places: holdable(test) })),
+    plan: (test) => besideFirst({ ...test, places: holdable(test) }),
     consent: sideBySide,
     consentOf: 'second-instance',
     inject: (stage, place, number) => pauseAt(stage, isStep(place, number)),
-    diagnosis: ({ hasRedelivered }) => (hasRedelivered ? diagnoses.zombie : undefined),
+    advice: {
+      repeated:
+        'An instance that has lost its session goes on with its record, so two instances can pass the same check. Check and change in one atomic step, such as an insert with a unique id.',
+    },
   },
 };
 
@@ -462,7 +479,22 @@ export const faultKinds = Object.keys(faults) as FaultKind[];
 
 /** Plans a fault that restarts the services. */
 function restarting({ baseline, places, wording }: PlanContext): ReturnType<FaultDefinition['plan']> {
-  return baseline.services === 'none' ? `the explorer cannot restart the service: use ${wording.start}` : places;
+  return baseline.services === 'none' ? { reason: 'the explorer cannot restart the service', remedy: `use ${wording.start}` } : places;
+}
+
+/** Plans a fault with a second instance. */
+function besideFirst(test: PlanContext): ReturnType<FaultDefinition['plan']> {
+  if (test.baseline.services === 'listeners') return { reason: 'a Spring context runs its listeners only once' };
+  return test.baseline.readers === 0 ? { reason: 'no consumer group of the service was running when the test ended' } : restarting(test);
+}
+
+/** A record in a dead-letter or retry topic is not lost, although its usual result is missing or late. */
+function excuseDeadLetter({ failure, seen }: RunResult, baseline: Observation): string | undefined {
+  const isSetAside = (topic: string, usual = baseline.trace.stored.get(topic)?.length ?? 0) =>
+    seen.trace.stored.get(topic)!.length > usual && (usual === 0 || roleOfTopic(topic) === 'dead-letter' || roleOfTopic(topic) === 'retry');
+  const topics = [...seen.trace.stored.keys()].filter((topic) => isSetAside(topic));
+  if (topics.length === 0 || failure!.type === 'crash') return undefined;
+  return `the result differs, but the service has written to ${topics.join(' and ')}, perhaps to keep the record for later`;
 }
 
 /** Returns the last suitable record of each input topic. */

@@ -15,6 +15,7 @@ export function killAt({ baseline, progress, story, supervisor, trace }: Stage, 
   };
   const kill = async (step: Step) => {
     const heldAt = trace.now;
+    trace.events.push({ type: 'hit', write: step.writes[0] });
     story.tell(`the service sends ${step.text}, which is slow`);
     await progress.until(
       () => trace.committedAt > heldAt,
@@ -22,6 +23,7 @@ export function killAt({ baseline, progress, story, supervisor, trace }: Stage, 
     );
     await progress.until(() => progress.isTestWaiting, retryMs);
     story.happen(`the service is killed, and the ${step.place} never arrives`);
+    trace.events.push({ type: 'interruption' });
     await supervisor.restart('kill', end);
   };
   return {
@@ -112,6 +114,7 @@ export function pauseAt(stage: Stage, isTarget: (step: Step) => boolean): FaultH
   let paused: Step | undefined;
   const pause = (step: Step) => {
     const known = trace.steps.length;
+    trace.events.push({ type: 'hit' });
     story.tell(`the service sends ${step.text}, which is slow`);
     return takeover.during([...trace.positions.keys()], async () => {
       const hasWorked = async () => trace.steps.length > known || (await progress.hasCommittedAll());

@@ -52,8 +52,13 @@ const handlers: Partial<Record<string, Handler>> = {
     const disturbed = step && (hooks.step?.(step)?.then((end) => end ?? received.serve()) ?? hooks.write?.(writes, received));
     if (disturbed !== undefined) supervisor.forgiveCrashes();
     const response = await (disturbed ?? received.serve());
-    for (const write of writes) trace.noteWritten(received, write, errorIn(response));
+    for (const write of writes) trace.noteWritten(write, errorIn(response));
     return response;
+  },
+
+  ListOffsets({ trace }, _, received) {
+    trace.noteListOffsets(received);
+    return received.serve();
   },
 
   OffsetCommit: commit,
@@ -72,7 +77,7 @@ const handlers: Partial<Record<string, Handler>> = {
     whenServed(received.serve(), (response) => {
       const [verb, error] = [(received.request as { committed: boolean }).committed ? 'commits' : 'aborts', errorIn(response)];
       trace.activeAt = trace.now;
-      story.tell(`${trace.actorOf(received)} ${verb} its transaction${error ? `: ${error}` : ''}`);
+      story.tell(`the service ${verb} its transaction${error ? `: ${error}` : ''}`);
       return response;
     }),
 };

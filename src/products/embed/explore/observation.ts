@@ -19,13 +19,11 @@ export interface Observation {
     Trace,
     | 'committedAt'
     | 'deliveries'
+    | 'events'
     | 'writes'
-    | 'written'
-    | 'sent'
+    | 'stored'
     | 'positions'
     | 'reactionMs'
-    | 'redeliveries'
-    | 'hasCommittedInOutage'
     | 'groups'
     | 'steps'
     | 'pollsDatabase'
@@ -33,26 +31,26 @@ export interface Observation {
   >;
   /** The records in each topic at the end. Only a run without faults has them. */
   readonly contents: ReadonlyMap<string, readonly ReadRecord[]>;
-  /** The output topics that the test reads with a consumer of its own. Known only with the option `inputs`. */
+  /** The groups that have ended together with the services. */
+  readonly groups: readonly string[];
+  /** The output topics that a consumer reads which may belong to the test. */
   readonly readByTest: readonly string[];
   /** The number of calls to the database after the test had ended. */
   readonly lateCalls: number;
   /** The number of records that the services had written to each topic when the test wrote more input, by the number of earlier inputs. */
   readonly writtenBefore: ReadonlyMap<number, ReadonlyMap<string, number>>;
-  /** The input partitions that the services had not caught up with when the test ended. */
+  /** The partitions that the services have never caught up with. */
   readonly behind: readonly string[];
   readonly compactedTopics: readonly string[];
-  readonly services: 'none' | 'stoppable' | 'killable';
+  readonly services: 'none' | 'listeners' | 'stoppable' | 'killable';
   /** `unknown`: the test has given the explorer no database. */
   readonly database: 'unknown' | 'unused' | 'used';
   /** The number of groups that are consuming at the end of the run. Counts only the groups that have records to read. */
   readonly readers: number;
-  /** Whether a group had uncommitted records when the test ended. */
-  readonly hasLag: boolean;
   /** Whether the services commit their offsets right after processing records. If so, a commit shows that they are done. */
   readonly commitsPromptly: boolean;
-  readonly restarts: number;
-  readonly crashes: number;
+  /** How long the test went on after its last wait and the last delivery. It may have polled for work that causes no request. */
+  readonly silentMs: number;
   /** The time until the services first fetched or wrote, and the rest of the test's time. */
   readonly startMs: number;
   readonly workMs: number;
@@ -61,11 +59,11 @@ export interface Observation {
 }
 
 /**
- * When the test has ended, and so what its assertions have judged. Only `recovered` can prove that a service survives.
+ * When the test has ended, and so what its assertions have judged. Only with `recovered` does a pass count.
  * - `no-fault`: the fault has never happened.
  * - `early`: the test has not waited until the fault was over and the services were idle.
- * - `behind`: the test has waited, but the services still had input to fetch, to handle or to commit.
- * - `recovered`: the fault was over, and the services had handled all input again.
+ * - `behind`: the test has waited, but a group of the services still had records to fetch, to handle or to commit.
+ * - `recovered`: the fault was over, and the services had handled all records again.
  */
 export type Ending = 'no-fault' | 'early' | 'behind' | 'recovered';
 
@@ -73,7 +71,14 @@ export interface RunResult {
   /** Undefined if the test has passed. */
   readonly failure?: Failure | undefined;
   readonly ending: Ending;
+  readonly hasRestarted: boolean;
+  /** The partitions in which the services were behind when the test ended. */
+  readonly behind: readonly string[];
+  /** A topic of `readByTest` with repeats or other differences that `records` would have hidden. */
+  readonly unfiltered?: string | undefined;
   readonly story: readonly StoryLine[];
+  /** See `Story.remarks`. */
+  readonly remarks: readonly string[];
   /** The errors that the services printed until the test ended, unless they also do so without faults. */
   readonly errors: readonly string[];
   readonly seen: Observation;

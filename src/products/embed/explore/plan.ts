@@ -1,15 +1,15 @@
 import { listFirst } from '#text';
 import { OptionError } from '../option-error.ts';
-import type { Exploration, ExploreOptions, FaultKind } from './api.ts';
+import type { ExploreOptions, FaultKind } from './api.ts';
 import { nameOfFault, type PlannedFault, parseFault } from './fault-name.ts';
 import { faultKinds, faults } from './faults.ts';
 import type { Observation } from './observation.ts';
-import { someOfEach } from './targets.ts';
+import { type Gap, someOfEach } from './targets.ts';
 import type { Wording } from './wording.ts';
 
 export interface Plan {
   readonly faults: readonly PlannedFault[];
-  readonly notTried: Exploration['notTried'];
+  readonly notTried: readonly (Gap & { readonly fault: string })[];
 }
 
 /** Chooses the faults for a test, from its options and its runs without faults. */
@@ -40,27 +40,21 @@ export class Planner {
     const only = this.#only;
     if (only !== undefined) {
       const found = this.#findFaults(only.kind, baseline);
-      if (typeof found !== 'string' && found.length > 0) return { faults: [only], notTried: [] };
-      return {
-        faults: [],
-        notTried: [{ fault: nameOfFault(only), reason: String(found) || 'it cannot happen with these options and services' }],
-      };
+      if (Array.isArray(found) && found.length > 0) return { faults: [only], notTried: [] };
+      const gap = Array.isArray(found) ? { reason: 'it cannot happen with these options and services' } : found;
+      return { faults: [], notTried: [{ fault: nameOfFault(only), ...gap }] };
     }
     const skipped: readonly string[] = this.#options.skip ?? [];
     const entries = faultKinds.flatMap((kind): (PlannedFault | Plan['notTried'][number])[] => {
       if (skipped.includes(kind)) return [{ fault: kind, reason: 'skipped' }];
       const found = this.#findFaults(kind, baseline);
-      if (typeof found === 'string') return [{ fault: kind, reason: found }];
+      if (!Array.isArray(found)) return [{ fault: kind, ...found }];
       if (found.length === 0) return [];
-      const { consent, consentOf = kind, target } = faults[kind];
+      const { consent, consentOf = kind } = faults[kind];
       const condition = !this.#includes(kind) && !this.#includes(consentOf) && consent?.(baseline);
-      if (condition)
-        return [{ fault: kind, reason: `next step: if ${condition}, add ${this.#wording.include.replace('KIND', consentOf)}` }];
-      const choice = target.explainChoice?.(baseline);
-      return [
-        ...found.map((fault) => (skipped.includes(nameOfFault(fault)) ? { fault: nameOfFault(fault), reason: 'skipped' } : fault)),
-        ...(choice === undefined ? [] : [{ fault: kind, reason: choice }]),
-      ];
+      const remedy = `add ${this.#wording.include.replace('KIND', consentOf)} if ${condition}`;
+      if (condition) return [{ fault: kind, reason: 'it needs your consent', remedy }];
+      return found.map((fault) => (skipped.includes(nameOfFault(fault)) ? { fault: nameOfFault(fault), reason: 'skipped' } : fault));
     });
     return { faults: entries.filter((entry) => 'kind' in entry), notTried: entries.filter((entry) => 'reason' in entry) };
   }
@@ -68,7 +62,7 @@ export class Planner {
   readonly #includes = (kind: FaultKind): boolean => this.#options.include?.includes(kind) ?? false;
 
   /** @returns the faults of a kind, or why there are none */
-  #findFaults(kind: FaultKind, baseline: Observation): PlannedFault[] | string {
+  #findFaults(kind: FaultKind, baseline: Observation): PlannedFault[] | Gap {
     const { target, plan } = faults[kind];
     const places = target.choose?.(baseline) ?? someOfEach(target.all(baseline));
     const isExactlyOnce = this.#options.guarantee === 'exactly-once';
@@ -76,7 +70,7 @@ export class Planner {
       places.length === 0
         ? target.explainNone(this.#wording, baseline)
         : plan({ baseline, places, isExactlyOnce, wording: this.#wording, includes: this.#includes });
-    return typeof planned === 'string' ? planned : planned.map((place) => ({ kind, ...place }));
+    return 'reason' in planned ? planned : planned.map((place) => ({ kind, ...place }));
   }
 }
 
@@ -86,7 +80,7 @@ function checkExists(option: string, fault: PlannedFault, baseline: Observation,
   if (names.includes(nameOfFault(fault))) return;
   const others =
     names.length === 0
-      ? `It has no place for '${kind}' (${faults[kind].target.explainNone(wording, baseline)})`
+      ? `It has no place for '${kind}' (${faults[kind].target.explainNone(wording, baseline).reason})`
       : `It has ${listFirst(names, 6)}`;
   const scope = option === 'KAFKA_FAULT' ? '. The variable applies to every explored test, so run only the one from the report' : '';
   throw new OptionError(option, nameOfFault(fault), 'the run without faults has no such record', others + scope);

@@ -5,6 +5,7 @@ import { explainLag, findObstacle } from '../group-progress.ts';
 import { describeAllGroups } from '../groups.ts';
 import type { ResetParts } from '../reset.ts';
 import type { Observation } from './observation.ts';
+import type { Trial } from './run.ts';
 import type { Story } from './story.ts';
 import * as times from './times.ts';
 import { type Trace, topicOf } from './trace.ts';
@@ -24,6 +25,8 @@ export class Progress {
   readonly #trace: Trace;
   readonly #story: Story;
   readonly #baseline: Observation | undefined;
+  /** How long services without commits must be silent before a wait ends. A fault can double their work. */
+  readonly #silenceMs: number;
   readonly #scripts = new Set<Promise<void>>();
   /**
    * Monotonic times. `started`: of the services. `changed`: the test produced a record, or a script began or ended. `polled`: a wait of the
@@ -31,12 +34,7 @@ export class Progress {
    */
   readonly #at: Record<'started' | 'changed' | 'polled' | 'waited', number>;
 
-  constructor(
-    parts: ResetParts,
-    trace: Trace,
-    story: Story,
-    { baseline, isQuick }: { baseline?: Observation | undefined; isQuick?: boolean },
-  ) {
+  constructor(parts: ResetParts, trace: Trace, story: Story, { baseline, fault, isQuick }: Pick<Trial, 'baseline' | 'fault' | 'isQuick'>) {
     this.#parts = parts;
     this.#cluster = parts.direct;
     this.#trace = trace;
@@ -44,7 +42,8 @@ export class Progress {
     this.#baseline = baseline;
     this.isQuick = isQuick === true;
     this.quietMs = Math.max(times.quietMs, Math.min(2 * (baseline?.trace.reactionMs ?? 0), times.settleMs));
-    this.patienceMs = Math.max(times.patienceMs[isQuick ? 'quick' : 'full'], 2 * (baseline?.workMs ?? 0));
+    this.#silenceMs = fault !== undefined && baseline!.silentMs > times.quietMs ? 3 * baseline!.silentMs : 0;
+    this.patienceMs = Math.max(times.patienceMs[isQuick ? 'quick' : 'full'], 2 * (baseline?.workMs ?? 0)) + this.#silenceMs;
     this.#at = { started: trace.now, changed: trace.now, polled: 0, waited: 0 };
   }
 
@@ -70,6 +69,11 @@ export class Progress {
   /** Whether the test has given the services time to finish: in a wait of the cluster, or by taking long enough. */
   get hasTestWaited(): boolean {
     return !this.isPlaying && (this.#at.waited >= this.#at.changed || this.#trace.now - this.#at.changed >= this.patienceMs);
+  }
+
+  /** See `Observation.silentMs`. */
+  get silentMs(): number {
+    return this.#trace.now - Math.max(this.#at.waited, this.#at.changed, this.#trace.deliveredAt);
   }
 
   /** True if the fault ended long ago, but the test has neither finished nor called a wait of the cluster. */
@@ -112,7 +116,7 @@ export class Progress {
     this.#at.polled = this.#trace.now;
     // Ignore a partition that nobody fetches yet, because the test may start its service later.
     const hasCaughtUp = !this.findBehind().some((partition) => this.#trace.fetched.has(partition));
-    const isSettled = !this.isPlaying && hasCaughtUp && (await this.#isIdle()) && !this.isPlaying;
+    const isSettled = !this.isPlaying && hasCaughtUp && (await this.#isIdle(Math.max(this.quietMs, this.#silenceMs))) && !this.isPlaying;
     if (isSettled) this.#at.waited = this.#trace.now;
     return isSettled;
   }
@@ -158,10 +162,10 @@ export class Progress {
     );
   }
 
-  /** The input partitions in which the services are behind, unless they also are without faults. A quiet service may only be backing off. */
+  /** The partitions in which a group of the services is behind, unless it also is without faults. A quiet group may only be backing off. */
   findBehind(): string[] {
     return this.#trace
-      .findBehind(this.#baseline?.commitsPromptly)
+      .findBehind(this.#baseline?.commitsPromptly, this.#baseline?.groups)
       .filter((partition) => this.#baseline?.behind.includes(partition) === false);
   }
 
@@ -230,19 +234,21 @@ export class Progress {
    * Whether the services are idle. The most reliable sign is that they have fetched and committed all input. Otherwise, they count as idle
    * after a period without activity.
    */
-  async #isIdle(): Promise<boolean> {
+  async #isIdle(quietMs = this.quietMs): Promise<boolean> {
     const { now, deliveredAt, sent, deliveries } = this.#trace;
-    const expectedMs = Math.max(times.evidenceMs, this.quietMs);
+    const expectedMs = Math.max(times.evidenceMs, quietMs);
     if (this.isQuiet(expectedMs) || now - Math.max(this.#at.changed, deliveredAt) > times.settleMs + expectedMs) return true;
     if (sent.size + deliveries.length === 0) return this.isQuiet();
     if (!this.isQuiet(times.requestMs)) return false;
-    return (await this.hasCommittedAll()) || (!this.#baseline?.commitsPromptly && this.hasDeliveredAll && this.isQuiet());
+    return (await this.hasCommittedAll()) || (!this.#baseline?.commitsPromptly && this.hasDeliveredAll && this.isQuiet(quietMs));
   }
 
-  /** The groups that read a topic with records of this run. */
+  /** The groups that read a topic with records of this run, without those of the test. */
   #findBusyGroups(): string[] {
-    const { groups, sent, positions, written } = this.#trace;
-    const busy = new Set([...sent.keys(), ...positions.keys()].map(topicOf).concat([...written.keys()]));
-    return [...groups].filter(([, topics]) => topics.values().some((topic) => busy.has(topic))).map(([group]) => group);
+    const { groups, sent, positions, stored } = this.#trace;
+    const busy = new Set([...sent.keys(), ...positions.keys()].map(topicOf).concat([...stored.keys()]));
+    const { readByTest = [], groups: ofServices = [] } = this.#baseline ?? {};
+    const isBusy = (group: string, topic: string) => busy.has(topic) && (ofServices.includes(group) || !readByTest.includes(topic));
+    return [...groups].filter(([group, topics]) => topics.values().some((topic) => isBusy(group, topic))).map(([group]) => group);
   }
 }

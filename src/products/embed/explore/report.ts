@@ -1,11 +1,13 @@
 /** Formats the report of `explore`: what the service did, where the fault happened, what was expected, and the usual fix. */
 import { inspect } from 'node:util';
 import { pluralize } from '#text';
+import { advice } from './advice.ts';
 import type { Exploration } from './api.ts';
-import { diagnoses } from './evidence.ts';
 import { nameOfFault, type PlannedFault } from './fault-name.ts';
 import { faults } from './faults.ts';
+import type { History } from './history.ts';
 import type { RunResult } from './observation.ts';
+import type { Plan } from './plan.ts';
 import { messageOf } from './story.ts';
 import type { Wording } from './wording.ts';
 
@@ -14,29 +16,23 @@ const maxStoryLines = 16;
 const maxErrorLines = 12;
 const maxServiceErrors = 4;
 
-/** The remedies for a record that is delivered twice, if stored ids do not fit the service. */
-const repeatRemedies = {
-  exactlyOnce:
-    'Kafka can deliver a record twice. For exactly once, write the output and commit the offsets in one transaction, and abort it after any error.',
-  streams:
-    'Kafka can deliver a record twice, and Kafka Streams then updates its state twice. Set processing.guarantee=exactly_once_v2, and read the output with read_committed.',
-};
-
 /** The faults that reveal the same bug. The report describes only the run of the first fault, step by step. */
 export interface Bug {
-  /** Undefined if the cause is not certain. */
-  readonly diagnosis: string | undefined;
+  readonly history: History;
+  /** Undefined if the history fits no known cause. */
+  readonly advice: string | undefined;
   readonly faults: PlannedFault[];
   readonly result: RunResult;
 }
 
 export function describeBugs(bugs: readonly Bug[], { subject }: Wording, isExactlyOnce: boolean): string {
-  const describe = ({ diagnosis, faults: [first, ...others], result }: Bug, index: number) =>
+  const describe = ({ history, advice: remedy, faults: [first, ...others], result }: Bug, index: number) =>
     [
       `${index === 0 ? `The ${subject} passes without faults, but fails` : 'It also fails'} if ${faults[first!.kind].condition}:`,
       describeFailure(result),
-      diagnosis === diagnoses.repeat ? chooseRemedy(result, isExactlyOnce) : diagnosis,
-      others.length > 0 && `The same bug shows with ${others.map(nameOfFault).join(', ')}.`,
+      history.text,
+      remedy === advice.repeat ? adviseOnService(result, isExactlyOnce) : remedy,
+      others.length > 0 && `The ${subject} also fails with ${others.map(nameOfFault).join(', ')}.`,
       `Repeat this run: KAFKA_FAULT='${nameOfFault(first!)}'`,
       ...describeErrors(result),
     ]
@@ -45,9 +41,9 @@ export function describeBugs(bugs: readonly Bug[], { subject }: Wording, isExact
   return bugs.map(describe).join('\n\n');
 }
 
-function chooseRemedy({ seen }: RunResult, isExactlyOnce: boolean): string {
-  if (seen.trace.usesStreams) return repeatRemedies.streams;
-  return isExactlyOnce ? repeatRemedies.exactlyOnce : diagnoses.repeat;
+function adviseOnService({ seen }: RunResult, isExactlyOnce: boolean): string {
+  if (seen.trace.usesStreams) return advice.streams;
+  return isExactlyOnce ? advice.transaction : advice.repeat;
 }
 
 /** Formats the report of a failed run: the steps before and after the fault, and then the error. */
@@ -61,7 +57,7 @@ export function describeFailure({ story, failure }: RunResult): string {
 }
 
 export function describeErrors({ errors }: RunResult): string[] {
-  return errors.length === 0 ? [] : ['The last errors of the service:', ...errors.slice(-maxServiceErrors).map(indent)];
+  return errors.length === 0 ? [] : ['The last lines of output that look like errors:', ...errors.slice(-maxServiceErrors).map(indent)];
 }
 
 /**
@@ -77,42 +73,55 @@ function describeValues(error: unknown): string[] {
 }
 
 /** The outcomes of the faults that revealed no bug. */
-export interface Tally extends Omit<Exploration, 'summary'> {
-  /** The faults after which a service has crashed, and was started again. */
-  readonly crashes: ReadonlySet<string>;
+export interface Tally extends Pick<Exploration, 'notJudged'>, Pick<Plan, 'notTried'> {
+  /** The remarks on each fault with which the test has passed. */
+  readonly passed: ReadonlyMap<string, readonly string[]>;
   readonly repeatsInput: boolean;
 }
 
 /** Summarizes an exploration without a bug. */
 export function summarize(tally: Tally, { subject, judge }: Wording): string {
-  const { survived } = tally;
-  return [
-    survived.length === 0
-      ? `No fault could be judged, so the ${subject} has not been explored.`
-      : `The ${subject} survives ${pluralize(survived.length, 'fault')}, judged only by ${judge}:`,
-    ...Array.from(Map.groupBy(survived, (name) => name.split(':')[0]).values(), (names) => indent(names.join(', '))),
-    ...describeGaps(tally),
-  ].join('\n');
+  const { passed, notJudged, notTried } = tally;
+  const reasons = [...listByReason('Not judged', notJudged), ...listByReason('Not tried', notTried.map(joinRemedy))];
+  if (passed.size === 0) return [`No fault could be judged, so the ${subject} has not been explored.`, ...reasons].join('\n');
+  const heading = `The ${subject} passed with ${pluralize(passed.size, 'fault')}, judged only by ${judge}:`;
+  return [heading, ...listPassed([...passed]), ...describeGaps(tally)].join('\n');
 }
 
 /** Summarizes the faults that have shown no bug, for the end of a report. Empty if there are none. */
-export function summarizeOthers(tally: Tally): string {
-  const { length } = tally.survived;
-  return [...(length === 0 ? [] : [`No bug showed with ${pluralize(length, 'other fault')}.`]), ...describeGaps(tally)].join('\n');
+export function summarizeOthers(tally: Tally, { subject }: Wording): string {
+  const remarked = listPassed([...tally.passed].filter(([, remarks]) => remarks.length > 0));
+  const heading = `The ${subject} passed with ${pluralize(tally.passed.size, 'other fault')}${remarked.length > 0 ? ', among them:' : '.'}`;
+  return [...(tally.passed.size === 0 ? [] : [heading]), ...remarked, ...describeGaps(tally)].join('\n');
 }
 
-function describeGaps({ notJudged, notTried, crashes, repeatsInput }: Tally): string[] {
-  const byReason = (heading: string, gaps: Tally['notTried']) =>
-    Array.from(
-      Map.groupBy(gaps, ({ reason }) => reason),
-      ([reason, faults]) => `${heading}: ${faults.map(({ fault }) => fault).join(', ')} (${reason}).`,
-    );
+export function joinRemedy({ fault, reason, remedy }: Plan['notTried'][number]): Exploration['notTried'][number] {
+  return { fault, reason: remedy === undefined ? reason : `${reason}: ${remedy}` };
+}
+
+/** Returns a line for each kind of fault. Faults with the same remarks share a line. */
+function listPassed(passed: readonly (readonly [string, readonly string[]])[]): string[] {
+  return Array.from(Map.groupBy(passed, ([name, remarks]) => remarks.join() || name.split(':')[0]).values(), (same) =>
+    indent([...same.map(([name]) => name), ...same[0]![1].map((remark, index) => `${index === 0 ? 'but' : 'and'} ${remark}`)].join(', ')),
+  );
+}
+
+/** Names only one next step, so that a summary stays short. The result has all reasons. */
+function describeGaps({ notJudged, notTried, repeatsInput }: Tally): string[] {
+  const next = notTried.find(({ remedy }) => remedy !== undefined);
+  const names = notTried.map(({ fault }) => fault).join(', ');
   return [
-    ...(crashes.size === 0 ? [] : [`The service has crashed, and was started again: ${[...crashes].join(', ')}.`]),
     ...(repeatsInput ? ['The input repeats a record, so a later copy can hide the loss of an earlier one.'] : []),
-    ...byReason('Not judged', notJudged),
-    ...byReason('Not tried', notTried),
+    ...listByReason('Not judged', notJudged),
+    ...(names === '' ? [] : [`Not tried: ${names}.${next === undefined ? '' : ` To try ${next.fault}, ${next.remedy}.`}`]),
   ];
+}
+
+function listByReason(heading: string, gaps: Exploration['notTried']): string[] {
+  return Array.from(
+    Map.groupBy(gaps, ({ reason }) => reason),
+    ([reason, faults]) => `${heading}: ${faults.map(({ fault }) => fault).join(', ')} (${reason}).`,
+  );
 }
 
 function indent(line: string): string {

@@ -1,5 +1,5 @@
 import type { InterceptedRequest, Outcome } from '#broker';
-import { type DescribedGroup, nameOf } from '#client';
+import { nameOf } from '#client';
 import { isInternalTopic } from '#metadata';
 import type { DirectCluster } from '../direct-cluster.ts';
 import type { PlacedRecords, ProducedRecord, RecordProducer } from '../produce-records.ts';
@@ -119,7 +119,7 @@ export class Run implements Stage, RunControl {
       await progress.until(() => trace.now > this.#startedAt + clientPauseMs, clientPauseMs);
     const { name: topic } = input.topic;
     const before = this.#inputs.filter((each) => each.topic === topic).length;
-    this.#writtenBefore.set(this.#inputs.length, new Map(trace.written));
+    this.#writtenBefore.set(this.#inputs.length, new Map(Array.from(trace.stored, ([name, { length }]) => [name, length])));
     for (const record of input.records) this.#inputs.push({ topic, partition: nameOf({ topic, partition: record.partition }), record });
     const writing = this.#hooks.produce?.(input, before) ?? this.write(input);
     if (this.#trial.fault !== undefined) writing.catch((error) => this.story.fail('fault', error));
@@ -168,80 +168,102 @@ export class Run implements Stage, RunControl {
    * @param failure the error of the test
    */
   async finish(failure?: { readonly error: unknown }): Promise<RunResult> {
-    const { progress, story, supervisor } = this;
-    const [endedAt, behind, calls, judgeEnding] = [this.trace.now, this.trace.findBehind(), this.trace.calls, this.#noteEnd()];
+    const { progress, story, supervisor, trace } = this;
+    const { baseline, fault } = this.#trial;
+    const [endedAt, behind, calls, silentMs] = [trace.now, progress.findBehind(), trace.calls, progress.silentMs];
+    const judgeEnding = this.#noteEnd(behind);
     if (failure !== undefined) story.fail('test', failure.error);
     await progress.untilSettled();
     if (story.failure === undefined && story.hasHappened) await progress.untilBack(supervisor.expiredAt, this.baseline.readers);
-    const seen = await this.#observe(endedAt, behind);
-    const errors = [...story.errors].filter(([shape]) => !this.#trial.baseline?.errors.has(shape)).map(([, text]) => text);
-    const [ending, lines, consuming] = [judgeEnding(), [...story.lines], await progress.findConsumingGroups()];
+    const seen = await this.#observe(endedAt);
+    const errors = [...story.errors].filter(([shape]) => !baseline?.errors.has(shape)).map(([, text]) => text);
+    const [ending, lines, events, consuming] = [judgeEnding(), [...story.lines], trace.events.length, await this.#findConsuming()];
     await supervisor.end();
-    const afterStop = { lateCalls: this.trace.calls - calls, readByTest: await this.#findReadByTest(consuming) };
+    // A history ends where its story does.
+    trace.events.length = events;
+    const afterStop = {
+      lateCalls: trace.calls - calls,
+      behind: trace.findBehind().filter((partition) => seen.behind.includes(partition)),
+      ...(await this.#findOwners(consuming)),
+    };
     // A handler may go on after its commit. Its further calls show that, unless the service polls.
-    const { lateCalls = Number.POSITIVE_INFINITY, trace: usual } = this.#trial.baseline ?? {};
-    const wasAtWork = ending === 'recovered' && afterStop.lateCalls > lateCalls && !usual?.pollsDatabase;
-    const told = { ending: wasAtWork ? 'behind' : ending, story: lines, errors } as const;
+    const wasAtWork =
+      ending === 'recovered' && afterStop.lateCalls > (baseline?.lateCalls ?? Number.POSITIVE_INFINITY) && !baseline?.trace.pollsDatabase;
+    const told = { ending: wasAtWork ? 'behind' : ending, behind, story: lines, remarks: [...story.remarks], errors } as const;
+    const unfiltered = fault && story.failure?.type === 'test' ? await this.#findUnfiltered() : undefined;
     this.#hasEnded = true;
     if (this.cluster.state === 'open') await this.#hooks.undo?.();
-    return { ...told, failure: story.failure, seen: { ...seen, ...afterStop, ...(await this.#readTopics()) } };
+    return {
+      ...told,
+      unfiltered,
+      hasRestarted: supervisor.restarts > 0,
+      failure: story.failure,
+      seen: { ...seen, silentMs, ...afterStop, ...(await this.#readTopics()) },
+    };
   }
 
   /** Notes the state at the end of the test. @returns a function that tells, once the services have settled, what the test has judged */
-  #noteEnd(): () => Ending {
+  #noteEnd(behind: readonly string[]): () => Ending {
     const { progress, story, trace } = this;
     const hasHappened = () => this.#trial.fault === undefined || story.hasHappened;
     const countDeliveries = () => trace.deliveries.filter(({ partition }) => trace.sent.has(partition)).length;
-    const [hasWaited, hasCaughtUp, deliveries] = [
-      hasHappened() && progress.hasTestWaited,
-      progress.findBehind().length === 0,
-      countDeliveries(),
-    ];
+    const [hasWaited, deliveries] = [hasHappened() && progress.hasTestWaited, countDeliveries()];
     return () => {
       if (!hasHappened()) return 'no-fault';
       if (!hasWaited) return 'early';
-      return hasCaughtUp && countDeliveries() === deliveries ? 'recovered' : 'behind';
+      return behind.length === 0 && countDeliveries() === deliveries ? 'recovered' : 'behind';
     };
   }
 
   /** Describes the run, while its services are still running. @param endedAt when the test ended */
   async #observe(
     endedAt: number,
-    behind: readonly string[],
-  ): Promise<Omit<Observation, 'contents' | 'compactedTopics' | 'lateCalls' | 'readByTest'>> {
+  ): Promise<Omit<Observation, 'contents' | 'compactedTopics' | 'lateCalls' | 'groups' | 'readByTest' | 'silentMs'>> {
     const { database, progress, supervisor, trace } = this;
-    const hasLag = await progress.hasLag();
+    const { canBeKilled, hosts } = supervisor.services;
     const upAt = Math.min(trace.upAt ?? this.#startedAt, endedAt);
     const isPrompt = trace.committedAt > 0 && trace.committedAt - trace.deliveredAt < evidenceMs + trace.reactionMs;
+    const commitsPromptly = isPrompt && !(await progress.hasLag());
     return {
       inputs: this.#inputs,
       writtenBefore: this.#writtenBefore,
-      behind,
+      behind: trace.findBehind(commitsPromptly),
       trace,
-      services: supervisor.isEmpty ? 'none' : supervisor.services.canBeKilled ? 'killable' : 'stoppable',
+      services: supervisor.isEmpty ? 'none' : canBeKilled ? 'killable' : hosts.has('listeners') ? 'listeners' : 'stoppable',
       database: database.usedAt > this.#startedAt ? 'used' : database.isKnown ? 'unused' : 'unknown',
       readers: await progress.countReaders(),
-      hasLag,
-      commitsPromptly: isPrompt && !hasLag,
-      restarts: supervisor.restarts,
-      crashes: supervisor.crashes,
+      commitsPromptly,
       startMs: upAt - this.#startedAt,
       workMs: Math.max(0, endedAt - upAt - progress.pausedMs),
       errors: this.story.errors,
     };
   }
 
-  /** Finds the fetched output topics without a group that has ended with the services. @param consuming the groups before their stop */
-  async #findReadByTest(consuming: readonly DescribedGroup[]): Promise<string[]> {
-    if (this.#parts.inputTopics.length === 0) return [];
-    const { groups, positions, written } = this.trace;
-    const left = (await this.progress.findConsumingGroups()).map(({ groupId }) => groupId);
-    const ofServices = consuming.map(({ groupId }) => groupId).filter((group) => !left.includes(group));
+  async #findConsuming(): Promise<string[]> {
+    return (await this.progress.findConsumingGroups()).map(({ groupId }) => groupId);
+  }
+
+  /** Tells the services' consumers from the test's: they end with the services. @param consuming the groups before that stop */
+  async #findOwners(consuming: readonly string[]): Promise<Pick<Observation, 'groups' | 'readByTest'>> {
+    const { supervisor, trace } = this;
+    // A service that was started outside the test does not end.
+    const left = supervisor.isEmpty && this.#parts.inputTopics.length === 0 ? [] : await this.#findConsuming();
+    const groups = consuming.filter((group) => !left.includes(group));
     const isOnlyOfServices = (topic: string) => {
-      const readers = [...groups].filter(([, topics]) => topics.has(topic));
-      return readers.length > 0 && readers.every(([group]) => ofServices.includes(group));
+      const readers = [...trace.groups].filter(([, topics]) => topics.has(topic));
+      return readers.length > 0 && readers.every(([group]) => groups.includes(group) && !supervisor.services.testGroups.has(group));
     };
-    return [...new Set(positions.keys().map(topicOf))].filter((topic) => written.has(topic) && !isOnlyOfServices(topic));
+    const fetched = new Set(trace.positions.keys().map(topicOf));
+    return { groups, readByTest: [...trace.stored.keys()].filter((topic) => fetched.has(topic) && !isOnlyOfServices(topic)) };
+  }
+
+  async #findUnfiltered(): Promise<string | undefined> {
+    for (const topic of this.cluster.state === 'open' ? this.baseline.readByTest : []) {
+      const records = await readRecords(this.cluster, topic, {}).catch(() => []);
+      const shown = this.show(topic, records).records;
+      if (records.some((record, index) => record !== shown[index])) return topic;
+    }
+    return undefined;
   }
 
   async #readTopics(): Promise<Pick<Observation, 'contents' | 'compactedTopics'>> {

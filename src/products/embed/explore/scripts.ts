@@ -38,7 +38,9 @@ export function atInput(stage: Stage, topic: string, number: number, script: (cu
       const produced = await stage.write({ ...all, records: all.records.slice(0, index) });
       const input = { ...all, records: [record] };
       const write = async (changed: PlacedRecords = input) => void produced.push(...(await stage.write(changed)));
-      await stage.progress.play(() => script({ input, record, partition: nameOf({ topic, partition: record.partition }), write }));
+      const partition = nameOf({ topic, partition: record.partition });
+      stage.trace.noteHit(partition);
+      await stage.progress.play(() => script({ input, record, partition, write }));
       return [...produced, ...(await stage.write({ ...all, records: all.records.slice(produced.length) }))];
     },
   };
@@ -106,12 +108,14 @@ export function findWrite(writes: readonly Write[], topic: string, number: numbe
 }
 
 /** Intercepts the Produce request in which the services write record number `number` of the topic. */
-export function onWrite(topic: string, number: number, handle: (received: InterceptedRequest) => Outcome): FaultHooks {
+export function onWrite({ trace }: Stage, topic: string, number: number, handle: (received: InterceptedRequest) => Outcome): FaultHooks {
   let isArmed = true;
   return {
     write(writes, received) {
-      if (!isArmed || findWrite(writes, topic, number) === undefined) return undefined;
+      const hit = isArmed ? findWrite(writes, topic, number) : undefined;
+      if (hit === undefined) return undefined;
       isArmed = false;
+      trace.events.push({ type: 'hit', write: hit });
       return handle(received);
     },
   };
@@ -123,11 +127,29 @@ export function reject({ cluster }: Stage, received: InterceptedRequest, topic: 
   return createErrorResponse(received, new KafkaError(error), topic, (topicId) => cluster.image.topics.byId(topicId)?.name);
 }
 
-/** Waits until the service retries its last write. If no retry comes, restarts the service, because the failed write may have stopped it. */
-export async function untilRetried({ trace: { writes }, progress, supervisor }: Stage): Promise<void> {
+/** Waits until the service retries its last write. */
+export async function untilRetried(stage: Stage): Promise<void> {
+  const { writes } = stage.trace;
   const [known, [content]] = [writes.length, writes.at(-1)!.contents];
-  const hasRetried = await progress.until(() => writes.slice(known).some(({ contents }) => contents.includes(content!)), retryMs);
-  if (!hasRetried) await supervisor.restart();
+  const hasRetried = () => writes.slice(known).some(({ contents }) => contents.includes(content!));
+  await untilRecovered(stage, hasRetried, retryMs, 'had not repeated its write');
+}
+
+/**
+ * Waits until the services show that they have recovered. A consumer that has stopped in a living process fails the run, because nothing
+ * restarts it in production. Without that evidence, the explorer restarts the services, and says so.
+ * @param state describes services that have not recovered
+ */
+async function untilRecovered(stage: Stage, hasRecovered: () => boolean | Promise<boolean>, maxMs: number, state: string): Promise<void> {
+  const { baseline, progress, story, supervisor, trace } = stage;
+  const [startedAt, restarts] = [trace.now, supervisor.restarts];
+  if (await progress.until(hasRecovered, maxMs)) return;
+  await untilBackoffsEnd(stage);
+  if (supervisor.restarts > restarts || supervisor.isRestarting || story.failure !== undefined || (await hasRecovered())) return;
+  const isDead = !supervisor.services.hosts.has('thread') && baseline.trace.committedAt > 0 && (await progress.hasLag());
+  if (!isDead) return supervisor.help(state);
+  const seconds = Math.round((trace.now - startedAt) / 1000);
+  story.fail('stopped', new Error(`After ${seconds} s, the service still has uncommitted records, and explore has seen no crash.`));
 }
 
 /**
@@ -147,27 +169,25 @@ export async function playOutage(stage: Stage, beginWork: () => unknown, when = 
     if (!(await progress.until(() => progress.hasDeliveredAll && database.failedAt >= downAt, progress.patienceMs)))
       throw new Error('the explorer has seen no call to the database for this record');
     await progress.until(async () => !database.isDown() || (await progress.hasCommittedAll()), retryMs);
-    trace.hasCommittedInOutage = database.isDown() && (await progress.hasCommittedAll());
+    if (!database.isDown()) story.remarks.add('the outage ended at that restart');
   } finally {
     database.isDown = () => false;
   }
   story.tell('the database is back');
+  trace.events.push({ type: 'interruption' });
   const upAt = trace.now;
   // A service may commit first, and retry later. So the run that confirms a bug needs both signs of recovery.
   const hasRecovered = async () => {
     const signs = [database.usedAt > upAt, await progress.hasCommittedAll()];
     return progress.isQuick ? signs.includes(true) : !signs.includes(false);
   };
-  if (await progress.until(hasRecovered, Math.max(progress.patienceMs, baseline.commitsPromptly ? 0 : clientTimerMs))) return;
-  await untilBackoffsEnd(stage);
-  // Restart a service within the test's process. The error may have ended its loop, which would end its own process.
-  if (!supervisor.services.canBeKilled) await supervisor.restart();
+  const maxMs = Math.max(progress.patienceMs, baseline.commitsPromptly ? 0 : clientTimerMs);
+  await untilRecovered(stage, hasRecovered, maxMs, 'had not finished its work');
 }
 
-/** Gives a service that is still in its group the time for slow retries. A quick run does not wait. */
+/** Gives a service the time for slow retries. A quick run does not wait. */
 async function untilBackoffsEnd({ baseline, progress }: Stage): Promise<void> {
-  if (progress.isQuick || baseline.trace.committedAt === 0) return;
-  await progress.until(async () => !(await progress.hasLag()) || (await progress.countReaders()) < baseline.readers, graceMs);
+  if (!progress.isQuick && baseline.trace.committedAt > 0) await progress.until(async () => !(await progress.hasLag()), graceMs);
 }
 
 /** Replaces a topic with an empty one. A reset would keep added partitions, if a client still uses the topic. */

@@ -1,26 +1,45 @@
 import { expect, test } from 'vitest';
+import { advice } from './advice.ts';
 import { type Exploration, ExploreError, type ExploreOptions } from './api.ts';
-import { diagnoses } from './evidence.ts';
 import { nameOfFault, parseFault } from './fault-name.ts';
 import type { Observation, RunResult } from './observation.ts';
 import type { Trial } from './run.ts';
 import { Search } from './search.ts';
-import type { Step } from './trace.ts';
+import type { Event, Step } from './trace.ts';
 import { javaScriptWording } from './wording.ts';
 
 const order = { topic: 'orders', partition: 'orders-0', record: { partition: 0, key: null, value: '{"id":1}', timestamp: 0 } };
+
+const write = { topic: 'invoices', partitions: [0], before: 0, contents: ['invoice'], isAtStart: false };
+
+/** `d0-2` delivers offsets 0 and 1, `c0-1` commits offset 0, `s` is a step, and `r` a restart. The fault hits offset 0 (`h`), a call (`x`) or a write (`w`), and interrupts (`i`). */
+function eventsOf(text: string): Event[] {
+  return text.split(' ').map((word): Event => {
+    const [from = 0, until = 1] = word.match(/\d/g)?.map(Number) ?? [];
+    const records = { partition: 'orders-0', from, until };
+    const events: Record<string, Event> = {
+      d: { type: 'delivery', groups: 1, ...records },
+      c: { type: 'commit', ...records },
+      s: { type: 'step', text: 'database call' },
+      r: { type: 'start' },
+      h: { type: 'hit', records: [records] },
+      x: { type: 'hit' },
+      w: { type: 'hit', write },
+      i: { type: 'interruption' },
+    };
+    return events[word[0]!]!;
+  });
+}
 
 /** A service that reads one order, and writes one invoice. */
 const seen: Observation = {
   inputs: [order],
   trace: {
     deliveries: [{ partition: 'orders-0', from: 0, until: 1 }],
-    writes: [{ topic: 'invoices', before: 0, contents: ['invoice'], isAtStart: false }],
-    written: new Map([['invoices', 1]]),
-    sent: new Map([['orders-0', 1]]),
+    events: eventsOf('d s c'),
+    writes: [write],
+    stored: new Map([['invoices', ['invoice']]]),
     positions: new Map([['orders-0', 1]]),
-    redeliveries: 0,
-    hasCommittedInOutage: false,
     reactionMs: 1,
     committedAt: 1,
     groups: new Map([['billing', new Set(['orders'])]]),
@@ -29,6 +48,7 @@ const seen: Observation = {
     usesStreams: false,
   },
   contents: new Map(),
+  groups: ['billing'],
   readByTest: [],
   lateCalls: 0,
   writtenBefore: new Map(),
@@ -37,10 +57,8 @@ const seen: Observation = {
   services: 'stoppable',
   database: 'used',
   readers: 1,
-  hasLag: false,
   commitsPromptly: true,
-  restarts: 0,
-  crashes: 0,
+  silentMs: 0,
   startMs: 1,
   workMs: 1,
   errors: new Map(),
@@ -57,7 +75,7 @@ function search(
   options: ExploreOptions = {},
 ): Partial<Exploration & ExploreError> {
   const trials = new Search(options, javaScriptWording).trials();
-  const passed = { ending: 'recovered', story: [], errors: [], seen } as const;
+  const passed = { ending: 'recovered', hasRestarted: false, behind: [], remarks: [], story: [], errors: [], seen } as const;
   try {
     let next = trials.next();
     for (let run = 1; !next.done; run++) {
@@ -147,22 +165,34 @@ test('a test without input and output fails, with the reasons and their remedies
 });
 
 test('a service that only writes gets the faults of writes, but not for what it writes at its start', () => {
-  const writes = [{ topic: 'status', before: 0, contents: ['up'], isAtStart: true }, ...seen.trace.writes];
+  const writes = [{ ...write, topic: 'status', contents: ['up'], isAtStart: true }, ...seen.trace.writes];
 
   const { survived } = search(() => seeing({ deliveries: [], positions: new Map(), writes }, { inputs: [] }));
 
   expect(survived).toEqual(['database-outage:invoices#1', 'failed-write:invoices#1', 'retriable-error:invoices#1']);
 });
 
-test('the summary says what has judged the runs, that no database was seen, and which faults need consent', () => {
-  const { summary } = search(() => seeing({}, { database: 'unknown' }));
+test('the summary has one line for the faults that were not tried, with one next step', () => {
+  const { summary, notTried } = search(() => seeing({}, { database: 'unknown' }));
 
-  expect(summary).toContain('judged only by its own assertions');
-  expect(summary).toContain(
-    'database-outage, handler-outage, handler-crash (the explorer sees no database: use run.database() or run.proxy())',
+  expect(summary).toMatch(/^The test passed with 8 faults, judged only by its own assertions:\n( {2}.*\n)+Not tried: [^\n]*$/);
+  expect(summary).toContain('handler-pause. To try database-outage, use run.database() or run.proxy().');
+  expect(notTried).toEqual(gap('second-instance', "add the option include: ['second-instance'] if two instances"));
+});
+
+test("a second instance is not advised for Spring's listeners", () => {
+  const { summary, notTried } = search(() => seeing({}, { services: 'listeners', contents: new Map([['dlq', []]]) }));
+
+  expect(summary).not.toContain('To try');
+  expect(notTried).toEqual(gap('second-instance', 'only once'));
+});
+
+test.each([undefined, 'duplicate:orders#1'])('remarks stand beside their faults, also if %s fails', (failing) => {
+  const { summary, message } = search((fault) =>
+    fault !== undefined && fault === failing ? { failure } : /^(restart|downtime)/.test(fault ?? '') && { remarks: ['A', 'B'] },
   );
-  expect(summary).toMatch(/second-instance \(next step: .*include: \['second-instance'\]/);
-  expect(summary).toMatch(/unparsable-record \(next step: /);
+
+  expect(summary ?? message).toContain('\n  restart:orders#1, downtime:orders#1, but A, and B\n');
 });
 
 test.each([
@@ -174,11 +204,11 @@ test.each([
 });
 
 test('a topic named deadlines is no consent to an unparsable record', () => {
-  expect(search(() => seeing({}, { contents: new Map([['deadlines', []]]) })).notTried).toEqual(gap('unparsable-record', 'next step'));
+  expect(search(() => seeing({}, { contents: new Map([['deadlines', []]]) })).notTried).toEqual(gap('unparsable-record', 'consent'));
 });
 
 test('a further record in a dead-letter topic excuses a failure, although the topic gets records without faults too', () => {
-  const deadLetters = (count: number) => seeing({ written: new Map([['orders-dlq', count]]) });
+  const deadLetters = (count: number) => seeing({ stored: new Map([['orders-dlq', Array(count).fill('order')]]) });
 
   const result = search((fault) => (fault === 'database-outage:orders#1' ? { failure, ...deadLetters(2) } : deadLetters(1)));
 
@@ -194,48 +224,98 @@ test.each([
   expect(() => search(() => false, options)).toThrow(/has no such record. It has (failed-write:invoices#1|redelivery:orders-0@0)\./);
 });
 
-const lost = { written: new Map() };
+const happening = (events: string, more: Partial<Observation['trace']> = {}) => ({
+  failure,
+  ...seeing({ events: eventsOf(events), ...more }),
+});
 
 test.each([
-  { what: 'a lost write', result: seeing(lost), diagnosis: diagnoses.loss },
-  { what: 'a write that is lost despite a redelivery', result: seeing({ ...lost, redeliveries: 1 }), diagnosis: diagnoses.lossAfterRepeat },
-  {
-    what: 'a write that is lost after ten deliveries of its record',
-    result: seeing({ ...lost, redeliveries: 9, deliveries: Array(10).fill(seen.trace.deliveries[0]) }),
-    diagnosis: diagnoses.exhaustedRetries,
-  },
-  { what: 'lag of a running consumer', result: seeing(lost, { hasLag: true }), diagnosis: diagnoses.stalled },
-  { what: 'lag without a consumer', result: seeing(lost, { hasLag: true, readers: 0 }), diagnosis: diagnoses.stopped },
-  { what: 'endless redeliveries', result: seeing({ redeliveries: 9 }, { hasLag: true, readers: 0 }), diagnosis: diagnoses.looping },
-  { what: 'a repeat that may hide a loss', result: seeing({ redeliveries: 1 }), diagnosis: undefined },
-  { what: 'a restart and nothing else', result: seeing({}, { restarts: 1 }), diagnosis: undefined },
-])('after $what, a report gives only a diagnosis that the run shows', ({ result, diagnosis }) => {
-  const errors = ['ERROR: duplicate key'];
+  ['a lost write', 'd w r c', [], 'delivered once, and committed. The write to invoices was never stored.', advice.loss],
+  ['a loss despite a repeat', 'd w r d c', [], 'delivered twice, and committed. The write to invoices was never stored.', advice.loss],
+  ['no commit', 'd w r d', [], 'delivered twice, and not committed. The write to invoices was never stored.', advice.stalled],
+  ['endless repeats', 'd w d d d', [], 'delivered 4 times, and not committed. The write to invoices was never stored.', advice.looping],
+  ['a repeat with its write', 'd w r d c', ['invoice'], 'delivered twice, and committed.', undefined],
+])('after %s, a report has the history, and only advice that fits it', (_, events, invoices, history, remedy) => {
+  const result = { ...happening(events, { stored: new Map([['invoices', invoices]]) }), errors: ['ERROR: duplicate key'] };
 
-  const { message } = search((fault) => fault !== undefined && { failure, errors, ...result }, { fault: 'failed-write:invoices#1' });
+  const { message } = search((fault) => fault !== undefined && result, { fault: 'failed-write:invoices#1' });
 
-  expect(message).toContain(['  expected 2 to be 1', diagnosis, 'Repeat this run'].filter(Boolean).join('\n'));
-  expect(message).toMatch(/\nThe last errors of the service:\n {2}ERROR: duplicate key$/);
+  expect(message).toContain(
+    ['  expected 2 to be 1', `orders-0 offset 0 was ${history}`, remedy, 'Repeat this run'].filter(Boolean).join('\n'),
+  );
+  expect(message).toMatch(/look like errors:\n {2}ERROR: duplicate key$/);
+});
+
+const [early, again] = ['delivered once, and committed without another attempt', 'delivered twice, and committed'];
+
+test.each([
+  ['commits first', 'd0-2 c0-1 s c1-2 s', 'd0-2 c0-1 x i r d1-2 c1-2 s', [`0 was ${early}`], 'A record is lost if'],
+  ['has committed its second record', 'd0-2 c0-1 s c1-2 s', 'd0-2 c0-1 s c1-2 x i r', [`1 was ${early}`], 'A record is lost if'],
+  ['commits last', 'd0-2 s c0-1 s c1-2', 'd0-2 s c0-1 x i r d1-2 c1-2', [`1 was ${again}`], advice.halfDone],
+  ['skips a record', 'd0-2 c0-1 s c1-2', 'd0-2 c0-1 x i r d1-2 c1-2', [`0 was ${early}`, `1 was ${again}`], 'Repeat this run'],
+  ['commits by a timer', 'd0-2 s s c0-2', 'd0-2 x c0-1 i r d1-2 c1-2', [`0 was ${early}`, `1 was ${again}`], 'Repeat this run'],
+])('if a killed service %s, the report follows the record of its handler, or gives no cause', (_, usual, events, histories, next) => {
+  const { seen: killable } = calling(1, 'server');
+
+  const { message } = search(
+    (fault) => (fault === undefined ? seeing({ steps: killable.trace.steps, events: eventsOf(usual) }, killable) : happening(events)),
+    { fault: 'handler-crash:call#1' },
+  );
+
+  const [, , history, nextLine] = message!.split('\n');
+  expect(history!.split('orders-0 offset ').slice(1)).toEqual(histories.map((text) => expect.stringContaining(text)));
+  expect(nextLine).toContain(next);
+});
+
+test.each([
+  ['h d s i c', advice.outage],
+  ['h d s c i', advice.outage],
+  ['h d s i s c', undefined],
+  ['h d s i d c', undefined],
+])('an outage with the history "%s" is a swallowed error only if nothing was tried again', (events, remedy) => {
+  const { message } = search((fault) => fault !== undefined && happening(events), { fault: 'database-outage:orders#1' });
+
+  expect(message).toMatch(new RegExp(`database calls?\\.\n${remedy === undefined ? '' : `${remedy}\n`}Repeat this run`));
 });
 
 test('a record that is skipped after retries during an outage is a bug of its own, although the service also fails on repeats', () => {
   const { message } = search((fault = '') => {
-    if (fault.startsWith('redelivery')) return { failure, ...seeing({ redeliveries: 1 }) };
-    return fault.startsWith('database-outage') && { failure, ...seeing({ redeliveries: 9, hasCommittedInOutage: true }) };
+    if (fault.startsWith('redelivery')) return happening('h d r d c');
+    return fault.startsWith('database-outage') && happening('h d d d d c i');
   });
 
-  expect(message).toContain(`${diagnoses.repeat}\nRepeat this run: KAFKA_FAULT='redelivery:`);
-  expect(message).toContain(`${diagnoses.exhaustedRetries}\nRepeat this run: KAFKA_FAULT='database-outage:`);
+  expect(message).toContain(`${advice.repeat}\nRepeat this run: KAFKA_FAULT='redelivery:`);
+  expect(message).toContain(`${advice.outage}\nRepeat this run: KAFKA_FAULT='database-outage:`);
 });
 
 test('faults that show the same bug are reported once', () => {
-  const error = search(
-    (fault) => /^(redelivery|duplicate|session)/.test(fault ?? '') && { failure, ...seeing({ redeliveries: 1 }) },
-  ) as ExploreError;
+  const error = search((fault) => /^(redelivery|duplicate|session)/.test(fault ?? '') && happening('h d d c')) as ExploreError;
 
   expect(error.faults).toEqual(['redelivery:orders-0@0']);
-  expect(error.message).toContain('The same bug shows with duplicate:orders#1, session-expiry:orders-0@0.');
-  expect(error.message).toContain('\n\nNo bug showed with 6 other faults.\nNot tried: ');
+  expect(error.message).toContain('The test also fails with duplicate:orders#1, session-expiry:orders-0@0.');
+  expect(error.message).toContain('\n\nThe test passed with 6 other faults.\nNot tried: ');
+});
+
+test('a fault is not listed as failing, if the test has only exceeded a short timeout', () => {
+  const timeout = { type: 'test', error: Object.assign(new Error('timed out'), { name: 'TimeoutError' }) } as const;
+
+  const { message } = search((fault = '', { isQuick }) => {
+    if (fault.startsWith('redelivery')) return happening('h d d c');
+    return fault.startsWith('session') && isQuick === true && { ...happening('h d d c'), failure: timeout };
+  });
+
+  expect(message).not.toContain('also fails with');
+});
+
+test.each([{}, { failure }])('a run that ends before a later stage is not judged, and the advice names that group', (outcome) => {
+  const groups = new Map([...seen.trace.groups, ['mailer', new Set(['invoices'])]]);
+
+  const { notJudged } = search((fault) => ({
+    ...seeing({ groups }, { groups: ['billing', 'mailer'] }),
+    ...(fault === 'duplicate:orders#1' && { ending: 'behind', behind: ['invoices-0'], ...outcome }),
+  }));
+
+  expect(notJudged).toEqual(gap('duplicate:orders#1', "add: await cluster.waitFor.lag('mailer', 0)"));
 });
 
 test.each([
@@ -251,7 +331,7 @@ test.each([
   { what: 'reaches the test as an error', result: () => ({ failure, ending: 'early' as const }), reason: 'failed during the fault' },
   {
     what: 'sends a record to a dead-letter topic',
-    result: () => ({ failure, ...seeing({ written: new Map([['dead', 1]]) }) }),
+    result: () => ({ failure, ...seeing({ stored: new Map([['dead', ['order']]]) }) }),
     reason: 'has written to dead',
   },
   { what: 'the explorer cannot cause', result: () => ({ failure: { ...failure, type: 'fault' as const } }), reason: 'expected 2 to be 1' },
@@ -297,12 +377,10 @@ test('a cold first run does not lengthen the timeouts of later runs', () => {
 });
 
 test('the remedy for a repeat in Kafka Streams is exactly_once_v2', () => {
-  const { message } = search(
-    (fault) => fault === 'redelivery:orders-0@0' && { failure, ...seeing({ redeliveries: 1, usesStreams: true }) },
-  );
+  const { message } = search((fault) => fault === 'redelivery:orders-0@0' && happening('h d d c', { usesStreams: true }));
 
   expect(message).toContain('processing.guarantee=exactly_once_v2');
-  expect(message).not.toContain('Store an id');
+  expect(message).not.toContain(advice.repeat);
 });
 
 /** A run in which the handler of one record calls its database this many times. */
@@ -324,7 +402,9 @@ test.each([
 });
 
 test('of a handler with many calls, the search chooses a few, and says which', () => {
-  expect(search(() => calling(20, 'server')).summary).toContain('at other calls than 4, 8, 12, 16, 20; the handlers make 20 calls');
+  expect(search(() => calling(20, 'server')).summary).toContain(
+    `  ${[4, 8, 12, 16, 20].map((at) => `handler-outage:call#${at}`).join(', ')}\n`,
+  );
 });
 
 test('a test that reads the output with its own consumer is not blamed for allowed repeats', () => {
@@ -332,7 +412,7 @@ test('a test that reads the output with its own consumer is not blamed for allow
 
   const result = search((fault) => ({
     ...seeing({ positions }, { readByTest: ['invoices'] }),
-    ...(fault === 'duplicate:orders#1' && { failure }),
+    ...(fault === 'duplicate:orders#1' && { failure, unfiltered: 'invoices' }),
   }));
 
   expect(result.notJudged).toEqual(gap('duplicate:orders#1', "read with await cluster.records('invoices')"));

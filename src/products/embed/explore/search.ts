@@ -1,11 +1,12 @@
 /** Decides which runs of a test to execute, and what their results mean. This module does no I/O. */
+import { advice } from './advice.ts';
 import { type Exploration, ExploreError, type ExploreOptions } from './api.ts';
-import { diagnoseRepeat, diagnoseStandstill, diagnoses, findEvidence } from './evidence.ts';
 import { nameOfFault, type PlannedFault } from './fault-name.ts';
 import { faults } from './faults.ts';
-import type { Ending, Observation, RunResult } from './observation.ts';
+import { findHistory } from './history.ts';
+import type { Observation, RunResult } from './observation.ts';
 import { Planner } from './plan.ts';
-import { type Bug, describeBugs, describeErrors, describeFailure, summarize, summarizeOthers, type Tally } from './report.ts';
+import { type Bug, describeBugs, describeErrors, describeFailure, joinRemedy, summarize, summarizeOthers, type Tally } from './report.ts';
 import type { Trial } from './run.ts';
 import { firstLineOf, isTimeout, messageOf } from './story.ts';
 import { deliveriesToServices, repeatsInput } from './targets.ts';
@@ -17,7 +18,10 @@ export type Trials<Result> = Generator<Trial, Result, RunResult>;
 
 type FaultTrial = Trial & { readonly fault: PlannedFault; readonly baseline: Observation };
 /** What one run shows. Only {@link judge} creates it. */
-type Verdict = { readonly type: 'survived' | 'failed' } | { readonly type: 'not-judged'; readonly reason: string };
+type Verdict =
+  | { readonly type: 'passed'; readonly remarks: readonly string[] }
+  | { readonly type: 'failed' }
+  | { readonly type: 'not-judged'; readonly reason: string };
 
 /** A bug that is reported only if it is confirmed. */
 interface Suspect extends Bug {
@@ -36,9 +40,8 @@ export class Search {
   readonly #wording: Wording;
   readonly #planner: Planner;
   readonly #isExactlyOnce: boolean;
-  readonly #survived: string[] = [];
+  readonly #passed = new Map<string, readonly string[]>();
   readonly #notJudged: Tally['notJudged'][number][] = [];
-  readonly #crashes = new Set<string>();
   #bugs: Suspect[] = [];
   #passes = 0;
 
@@ -71,19 +74,18 @@ export class Search {
       ...plan.notTried,
       ...postponed.map((fault) => ({ fault: nameOfFault(fault), reason: 'fix the bug of their kind first' })),
     ];
-    const lists = { survived: this.#survived, notJudged: this.#notJudged, notTried };
-    const tally = { ...lists, crashes: this.#crashes, repeatsInput: repeatsInput(baseline) };
-    if (this.#bugs.length > 0) throw this.#errorOf(this.#bugs, summarizeOthers(tally));
+    const tally = { passed: this.#passed, notJudged: this.#notJudged, notTried, repeatsInput: repeatsInput(baseline) };
+    if (this.#bugs.length > 0) throw this.#errorOf(this.#bugs, summarizeOthers(tally, this.#wording));
     const summary = summarize(tally, this.#wording);
-    if (this.#survived.length === 0) throw new ExploreError('not-judged', summary);
-    return { ...lists, summary };
+    if (this.#passed.size === 0) throw new ExploreError('not-judged', summary);
+    return { survived: [...this.#passed.keys()], notJudged: this.#notJudged, notTried: notTried.map(joinRemedy), summary };
   }
 
   /** Creates the error for a search that has to end early. The error lists the known and suspected bugs. */
   interrupt(reason: string): ExploreError {
     const doubt = this.#bugs.every(({ isConfirmed }) => isConfirmed) ? '' : 'There was no time to confirm each failure by repeating it. ';
     if (this.#bugs.length > 0) return this.#errorOf(this.#bugs, doubt + reason);
-    const soFar = `So far, the test has survived ${this.#survived.length} of ${this.progress.total || 'its'} faults.`;
+    const soFar = `So far, the test has passed with ${this.#passed.size} of ${this.progress.total || 'its'} faults.`;
     return new ExploreError('not-judged', `${reason} ${soFar}`);
   }
 
@@ -93,8 +95,8 @@ export class Search {
     if (ofKind !== undefined) return void ofKind.postponed.push(trial.fault);
     const quick = yield* this.#run({ ...trial, isQuick: true });
     const suspicion = judge(trial, quick, this.#wording);
-    if (quick.failure === undefined || quick.failure.type === 'fault') return this.#count(trial, suspicion);
-    if (suspicion.type === 'failed' && this.#addToKnownBug(trial, quick)) return;
+    if (quick.failure === undefined ? quick.behind.length === 0 : quick.failure.type === 'fault') return this.#count(trial, suspicion);
+    if (suspicion.type === 'failed' && isAssertion(quick) && quick.behind.length === 0 && this.#addToKnownBug(trial, quick)) return;
     const known = this.#bugs;
     // Suspect the bug already, in case the search is interrupted.
     if (suspicion.type === 'failed') this.#bugs = [...known, this.#suspect(trial, quick)];
@@ -102,13 +104,13 @@ export class Search {
     const full = yield* this.#run(patient, known);
     this.#bugs = known;
     const verdict = judge(trial, full, this.#wording);
-    const isFlaky = verdict.type === 'survived' && suspicion.type === 'failed' && isAssertion(quick);
+    const isFlaky = verdict.type === 'passed' && suspicion.type === 'failed' && isAssertion(quick) && quick.behind.length === 0;
     this.#count(trial, isFlaky ? notJudged('the test failed once, and passed when it was repeated') : verdict);
     if (verdict.type === 'failed' && !this.#addToKnownBug(trial, full)) this.#bugs.push(this.#suspect(patient, full));
   }
 
   #count({ fault }: FaultTrial, verdict: Verdict): void {
-    if (verdict.type === 'survived') this.#survived.push(nameOfFault(fault));
+    if (verdict.type === 'passed') this.#passed.set(nameOfFault(fault), verdict.remarks);
     if (verdict.type === 'not-judged') this.#notJudged.push({ fault: nameOfFault(fault), reason: verdict.reason });
   }
 
@@ -146,7 +148,6 @@ export class Search {
   *#run(trial: FaultTrial, known = this.#bugs): Trials<RunResult> {
     const result = yield trial;
     if (result.failure === undefined) this.#passes++;
-    if (result.seen.crashes > 0) this.#crashes.add(nameOfFault(trial.fault));
     if (result.failure?.type === 'undead') throw this.interrupt(firstLineOf(result.failure.error));
     if (result.failure?.type !== 'stuck') return result;
     throw this.#errorOf([...known, bugOf(trial, result)], 'The remaining faults were not tried.');
@@ -166,14 +167,13 @@ export class Search {
 
   /** Most faults have several effects. So a known bug explains a failure if its trigger has also occurred. @returns whether one does */
   #addToKnownBug(trial: FaultTrial, result: RunResult): boolean {
-    const evidence = findEvidence(result, trial.baseline);
-    const { diagnosis } = bugOf(trial, result);
+    const bug = bugOf(trial, result);
     const explains = (known: Bug) => {
-      if (known.diagnosis === diagnoses.repeat) return trial.fault.kind === 'duplicate' || diagnoseRepeat(evidence) !== undefined;
-      if (known.faults[0]!.kind === 'restart' && evidence.hasRestarted) return true;
-      return diagnosis === undefined
+      if (known.advice === advice.repeat) return trial.fault.kind === 'duplicate' || bug.history.fate === 'repeated';
+      if (known.faults[0]!.kind === 'restart' && result.hasRestarted) return true;
+      return bug.advice === undefined
         ? messageOf(known.result.failure!.error) === messageOf(result.failure!.error)
-        : known.diagnosis === diagnosis;
+        : known.advice === bug.advice;
     };
     return this.#bugs.find(explains)?.faults.push(trial.fault) !== undefined;
   }
@@ -185,49 +185,52 @@ export class Search {
   }
 }
 
-function judge({ fault, baseline, isExactlyOnce }: FaultTrial, result: RunResult, wording: Wording): Verdict {
+function judge({ fault, baseline }: FaultTrial, result: RunResult, wording: Wording): Verdict {
   const { failure, ending } = result;
   if (baseline.inputs.length > 0 && result.seen.inputs.length > baseline.inputs.length)
     return notJudged('the test has written more input than without faults; perhaps an earlier run of it had not ended');
-  if (failure === undefined) return judgePassed(ending, adviseWait(baseline, wording));
+  if (failure === undefined) return judgePassed(result, adviseWait(baseline, wording, result));
   if (failure.type === 'fault') return notJudged(firstLineOf(failure.error));
   if (ending === 'no-fault') return notJudged(`the test failed before the fault happened: ${firstLineOf(failure.error)}`);
   // The service may have passed the error on to its caller, as an HTTP API should.
   if (failure.type === 'test' && ending === 'early')
     return notJudged(
-      `the test failed during the fault; if it calls the service, it should repeat a failed call${adviseWait(baseline, wording)}`,
+      `the test failed during the fault; if it calls the service, it should repeat a failed call${adviseWait(baseline, wording, result)}`,
     );
-  const evidence = findEvidence(result, baseline);
-  // The explorer cannot hide repeats from the test's own consumer.
-  const [readByTest] = baseline.readByTest;
-  if (failure.type === 'test' && readByTest !== undefined && !evidence.lacksOutput && !isExactlyOnce) {
-    const advice = `read with ${wording.read?.replace('TOPIC', readByTest)}`;
-    return notJudged(`the test failed, but its own consumer of ${readByTest} may only have seen allowed repeats; ${advice}`);
+  // A later stage may take any time, such as the consumer of a retry topic.
+  if (isAssertion(result) && result.behind.some((partition) => baseline.trace.stored.has(topicOf(partition))))
+    return notJudged(`the test failed while the service was still at work${adviseWait(baseline, wording, result)}`);
+  if (result.unfiltered !== undefined && wording.read !== undefined) {
+    const remedy = `read with ${wording.read.replace('TOPIC', result.unfiltered)}`;
+    return notJudged(`the test failed, but a consumer of ${result.unfiltered} may be its own, and has got allowed repeats; ${remedy}`);
   }
-  const excuse = faults[fault.kind].excuse?.(evidence);
+  const excuse = faults[fault.kind].excuse?.(result, baseline);
   return excuse === undefined ? { type: 'failed' } : notJudged(excuse);
 }
 
-function judgePassed(ending: Ending, advice: string): Verdict {
+function judgePassed({ ending, behind, remarks }: RunResult, wait: string): Verdict {
   switch (ending) {
     case 'recovered':
-      return { type: 'survived' };
+      return { type: 'passed', remarks };
     case 'no-fault':
       return notJudged('it did not happen in this run; each run must write the same records to the same partitions');
     case 'behind':
-      return notJudged('the service was still at work when the test ended; it should commit each record, and only after handling it');
+      return notJudged(`the service was still at work when the test ended${behind.length > 0 ? wait : ''}`);
     case 'early':
-      return notJudged(`the test ended before the service had recovered${advice}`);
+      return notJudged(`the test ended before the service had recovered${wait}`);
   }
 }
 
 /** Returns the line that makes a test wait for its services, as the end of a reason. Empty for the command, which waits by itself. */
-function adviseWait(baseline: Observation, { wait, read }: Wording): string {
+function adviseWait(baseline: Observation, { wait, read }: Wording, { ending, behind }: RunResult): string {
   const { trace } = baseline;
-  const [topic] = [...deliveriesToServices(baseline).map(({ partition }) => topicOf(partition)), ...trace.written.keys()];
-  const [group] = [...trace.groups].find(([, topics]) => trace.committedAt > 0 && topics.has(topic!)) ?? [];
-  const line = group === undefined ? read?.replace('TOPIC', topic!) : wait?.replace('GROUP', group);
-  return line === undefined ? '' : `; directly after its writes have succeeded, add: ${line}`;
+  const partitions = [...(ending === 'behind' ? behind : []), ...deliveriesToServices(baseline).map(({ partition }) => partition)];
+  const [topic] = [...partitions.map(topicOf), ...trace.stored.keys()];
+  const groups = [...trace.groups].filter(
+    ([group, topics]) => trace.committedAt > 0 && baseline.groups.includes(group) && topics.has(topic!),
+  );
+  const lines = groups.length === 0 ? [read?.replace('TOPIC', topic!)] : groups.map(([group]) => wait?.replace('GROUP', group));
+  return lines[0] === undefined ? '' : `; after its writes have succeeded, add: ${lines.join(' and ')}`;
 }
 
 function notJudged(reason: string): Verdict {
@@ -235,14 +238,15 @@ function notJudged(reason: string): Verdict {
 }
 
 function bugOf({ fault, baseline }: FaultTrial, result: RunResult): Bug {
-  const evidence = findEvidence(result, baseline);
-  const { diagnosis } = faults[fault.kind];
-  const diagnose = () => {
-    if (evidence.failure.type === 'stuck') return diagnoses.stuck;
-    if (typeof diagnosis === 'string') return diagnosis;
-    return diagnoseStandstill(evidence) ?? (evidence.failure.type === 'test' ? diagnosis(evidence) : undefined);
+  const history = findHistory(result, baseline);
+  const [{ type }, { fate }, ofFault] = [result.failure!, history, faults[fault.kind].advice];
+  const advise = () => {
+    if (type === 'stuck') return advice.stuck;
+    if (typeof ofFault === 'string') return ofFault;
+    if (fate === 'looping' || type === 'crash') return fate === 'looping' ? advice.looping : undefined;
+    return fate === 'stalled' || type === 'stopped' ? advice.stalled : fate && ofFault[fate];
   };
-  return { diagnosis: diagnose(), faults: [fault], result };
+  return { history, advice: advise(), faults: [fault], result };
 }
 
 function isAssertion({ failure }: RunResult): boolean {

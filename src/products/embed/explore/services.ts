@@ -10,10 +10,26 @@ export type Start = Parameters<ExploreRun['start']>[0];
 /** How an instance ends. A service in the test's process cannot die, so after a `crash` its stop function runs, but may hang. */
 export type End = 'stop' | 'kill' | 'crash';
 
+/**
+ * Where an instance runs. A `function` runs in this process, whose uncaught errors show a crash. A `thread` of Python or Java can end
+ * unseen. `listeners` belong to a Spring context, which stays.
+ */
+export type Host = 'process' | 'function' | 'thread' | 'listeners';
+
+/** A service, with what the test libraries of other languages know about it. */
+interface Instance extends Service {
+  readonly host?: Host | undefined;
+  /** The groups of its listeners that may belong to the test. */
+  readonly testGroups?: readonly string[] | undefined;
+}
+
 const mustReturn = 'It must return while the service runs.';
 
 /** One running instance of each service of a test. */
 export class Services {
+  /** Of all instances so far. */
+  readonly hosts = new Set<Host>();
+  readonly testGroups = new Set<string>();
   readonly #clock: Clock;
   readonly #onExit: (reason: string) => void;
   readonly #running = new Set<Service>();
@@ -78,10 +94,12 @@ export class Services {
 
   async #register(start: Start): Promise<Service> {
     const started = await start();
-    const service = typeof started === 'function' ? { stop: started } : started;
+    const service: Instance = typeof started === 'function' ? { stop: started } : started;
     if (typeof service?.stop !== 'function')
       throw new OptionError('run.start(): the result', started, 'must be { stop }, or a function that stops the service');
     this.#running.add(service);
+    this.hosts.add(service.host ?? (service.kill === undefined ? 'function' : 'process'));
+    for (const group of service.testGroups ?? []) this.testGroups.add(group);
     void service.exited?.then((reason) => this.#running.has(service) && this.#onExit(reason));
     return service;
   }

@@ -5,13 +5,13 @@ import type { PlacedRecords, ProducedRecord } from '../produce-records.ts';
 import type { ReadRecord } from '../record.ts';
 import type { FaultKind } from './api.ts';
 import type { Database } from './database.ts';
-import type { Evidence } from './evidence.ts';
-import type { Observation } from './observation.ts';
+import type { Fate } from './history.ts';
+import type { Observation, RunResult } from './observation.ts';
 import type { Progress } from './progress.ts';
 import type { Identify } from './repeats.ts';
 import type { Story } from './story.ts';
 import type { Supervisor } from './supervisor.ts';
-import type { Place, Target } from './targets.ts';
+import type { Gap, Place, Target } from './targets.ts';
 import type { Commit, Delivery, Step, Trace, Write } from './trace.ts';
 import type { Wording } from './wording.ts';
 
@@ -20,17 +20,17 @@ export interface FaultDefinition {
   /** The text that follows "fails if" in a report. */
   readonly condition: string;
   readonly target: Target;
-  /** Chooses the places at which to try the fault. A text says why the fault cannot be tried. No places mean that it does not apply. */
-  plan(test: PlanContext): readonly Place[] | string;
-  /** Returns what the user must know before the fault may be tried, as the text after "If". Undefined if the fault needs no consent. */
+  /** Chooses the places at which to try the fault. No places mean that it does not apply. */
+  plan(test: PlanContext): readonly Place[] | Gap;
+  /** Returns what the user must know before the fault may be tried, as the text after "if". Undefined if the fault needs no consent. */
   consent?(baseline: Observation): string | undefined;
   /** Another kind whose consent covers this one too. */
   readonly consentOf?: FaultKind;
   inject(stage: Stage, place: string, at: number): FaultHooks;
   /** Returns why a failure of the test is no evidence of a bug, if a correct service can cause it too. */
-  excuse?(evidence: Evidence): string | undefined;
-  /** The cause of a failure, and its usual remedy. A function returns undefined unless the evidence shows the cause. */
-  readonly diagnosis: string | ((evidence: Evidence) => string | undefined);
+  excuse?(result: RunResult, baseline: Observation): string | undefined;
+  /** The remedy for a failed test. It may depend on the history of the record that the fault hit. */
+  readonly advice: string | Partial<Record<Fate, string>>;
 }
 
 export interface PlanContext {

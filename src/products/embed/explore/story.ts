@@ -26,15 +26,18 @@ const maxLines = 1_000;
 const maxErrorLength = 300;
 /** A long line keeps its end too, because the cause often comes last. */
 const keptEndLength = 120;
-const errorWords = /error|exception|fatal|fail|panic|refused|violat|duplicate|cannot|could not|unable/i;
-/** A frame of a stack trace, or a line of a level below warnings. */
-const noError = /^\s+(at |File "|\.\.\. \d|raise |[|^~])|\b(INFO|DEBUG|TRACE)\b/;
+/** FAILED in capitals is mostly a status in the service's data. */
+const errorWords = [/error|exception|fatal|panic|refused|violat|duplicate|cannot|could not|unable/i, /[Ff]ail/];
+/** A frame of a stack trace, a setting that Kafka's client prints, or a line of a level below warnings. */
+const noError = /^\s+(at |File "|\.\.\. \d|raise |[|^~]|[\w.]+ = )|\b(INFO|DEBUG|TRACE)\b/;
 
 /** The report data of one run: its steps, the services' error lines, and its failure. */
 export class Story {
   readonly lines: StoryLine[] = [];
   /** Error lines from the services' output, oldest first. The key is the line without numbers and ids, so repeats collapse. */
   readonly errors = new BoundedMap<string, string>(maxLines);
+  /** What the explorer has done for the service, and each part of the fault that it could not cause. A summary prints them after "but". */
+  readonly remarks = new Set<string>();
   /** Undefined while the run passes. */
   failure: Failure | undefined;
   /** Whether the fault of the run has happened. */
@@ -55,7 +58,7 @@ export class Story {
   /** Keeps the lines of a service's output that look like errors. @param isError true if the first line is known to be one */
   log(output: string, isError = false): void {
     for (const [index, line] of stripVTControlCharacters(output).split('\n').entries()) {
-      if (!(isError && index === 0 ? line.trim() !== '' : errorWords.test(line) && !noError.test(line))) continue;
+      if (!(isError && index === 0 ? line.trim() !== '' : errorWords.some((words) => words.test(line)) && !noError.test(line))) continue;
       const text = line.trim().replaceAll(/\s+/g, ' ');
       const shown =
         text.length > maxErrorLength ? `${text.slice(0, maxErrorLength - keptEndLength)} ... ${text.slice(-keptEndLength)}` : text;
@@ -71,8 +74,8 @@ export class Story {
 }
 
 export function messageOf(error: unknown): string {
-  const { message } = Object(error) as { message?: unknown };
-  return stripVTControlCharacters(String(message || error));
+  const { message, stack = '' } = Object(error) as { message?: unknown; stack?: string };
+  return stripVTControlCharacters(String(message || `${String(error)}${/ at .*/.exec(stack)?.[0] ?? ''}`));
 }
 
 export function firstLineOf(error: unknown): string {

@@ -3,11 +3,18 @@ import { describeAllGroups, removeMembers } from '../groups.ts';
 import { OptionError } from '../option-error.ts';
 import type { ResetParts } from '../reset.ts';
 import type { Progress } from './progress.ts';
-import { type End, Services, type Start } from './services.ts';
+import { type End, type Host, Services, type Start } from './services.ts';
 import { firstLineOf, type Story } from './story.ts';
 import { quietMs } from './times.ts';
 
 const maxCrashes = 3;
+const sameGlobals = 'the new instance had the global variables of the old one';
+/** What a new instance inherits here, but not in production. */
+const inherited: Partial<Record<Host, string>> = {
+  function: sameGlobals,
+  thread: sameGlobals,
+  listeners: 'only the listeners were restarted, and the beans kept their memory',
+};
 /** The connections of instances that have crashed in the test's process. They may outlive their run. */
 const ofDeadInstances = new WeakSet<object>();
 
@@ -16,7 +23,6 @@ export class Supervisor {
   readonly services: Services;
   /** How often a new instance has taken over. */
   restarts = 0;
-  crashes = 0;
   /** True while the stop function of a crashed instance runs. A dead process would neither write nor call its database. */
   isBurying = false;
   /** Monotonic time at which a session was last expired. */
@@ -27,7 +33,7 @@ export class Supervisor {
   readonly #hasFault: boolean;
   readonly #starts: Start[] = [];
   readonly #joined = new Set<object>();
-  #crashLimit = maxCrashes;
+  #crashesLeft = maxCrashes;
   #restarting: Promise<void> | undefined;
   #isEnding = false;
 
@@ -41,6 +47,10 @@ export class Supervisor {
 
   get isEmpty(): boolean {
     return this.#starts.length === 0;
+  }
+
+  get isRestarting(): boolean {
+    return this.#restarting !== undefined;
   }
 
   /** Whether the test has ended. Then no service starts again. */
@@ -63,9 +73,15 @@ export class Supervisor {
   noteCrash(reason: string): void {
     this.#story.tell(`the service crashes: ${reason}`);
     if (this.#restarting !== undefined || this.#isEnding) return;
-    if (!this.#hasFault || this.isEmpty || ++this.crashes > this.#crashLimit)
-      this.#story.fail('crash', new Error(`The service crashes: ${reason}`));
-    else void this.#progress.play(() => this.restart('crash'));
+    if (!this.#hasFault || this.isEmpty || this.#crashesLeft-- <= 0) this.#story.fail('crash', new Error(`The service crashes: ${reason}`));
+    else void this.#progress.play(() => this.help('had crashed', 'crash'));
+  }
+
+  /** Restarts the services, although the fault itself does not. @param state follows "which" */
+  async help(state: string, how: End = 'stop'): Promise<void> {
+    this.#story.remarks.add(`only after explore had restarted the service, which ${state}`);
+    if (how === 'stop') this.#story.tell(`explore restarts the service, which ${state}`);
+    await this.restart(how);
   }
 
   /** Notes that a client joins a group. @returns false if it belongs to a crashed instance. The run then fails */
@@ -79,7 +95,7 @@ export class Supervisor {
 
   /** Allows more crashes, because a service may exit after each failed write. Only crashes after the fault count as a crash loop. */
   forgiveCrashes(): void {
-    this.#crashLimit = this.crashes + maxCrashes;
+    this.#crashesLeft = maxCrashes;
   }
 
   /** Stops the services, starts them again, and waits until they consume. @param whileDown called in between */
@@ -97,7 +113,7 @@ export class Supervisor {
   async withSecondInstance(work: () => Promise<void>): Promise<void> {
     const cannotRun = (reason: string) => this.#story.fail('fault', new Error(`a second instance cannot run beside the first: ${reason}`));
     const second = new Services(this.#parts.direct.clock, cannotRun);
-    this.restarts++;
+    this.#noteNewInstance();
     this.#story.tell('a second instance starts');
     try {
       for (const start of this.#starts) await second.start(start).catch((error) => cannotRun(firstLineOf(error)));
@@ -130,14 +146,19 @@ export class Supervisor {
     await this.#stop(this.services, 'stop').catch((error) => this.#story.fail('stuck', error));
   }
 
-  async #stopAndStart(how: End, readers: Promise<number>, whileDown: () => unknown): Promise<void> {
+  #noteNewInstance(): void {
     this.restarts++;
+    for (const host of this.services.hosts) if (inherited[host] !== undefined) this.#story.remarks.add(inherited[host]);
+  }
+
+  async #stopAndStart(how: End, readers: Promise<number>, whileDown: () => unknown): Promise<void> {
+    this.#noteNewInstance();
     // Count the readers while they still run.
     await readers;
     if (how === 'stop') this.#story.tell('the service is told to stop');
     await (how === 'crash' && !this.services.canBeKilled ? this.#bury() : this.#stop(this.services, how)).finally(whileDown);
     if (this.#isEnding || this.#story.failure !== undefined) return;
-    this.#story.tell('the service starts again');
+    this.#story.tell(this.services.hosts.has('listeners') ? 'its listeners start again' : 'the service starts again');
     this.#progress.noteStart();
     for (const start of this.#starts) await this.services.start(start).catch((error) => this.#story.fail('crash', error));
   }

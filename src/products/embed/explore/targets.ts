@@ -13,16 +13,20 @@ export interface Place {
   readonly at?: number;
 }
 
+/** Why a fault cannot be tried, and what the user can do about it. */
+export interface Gap {
+  readonly reason: string;
+  readonly remedy?: string;
+}
+
 export interface Target {
   readonly separator: '#' | '@' | '';
   /** All places that exist in a test. */
   all(baseline: Observation): Place[];
   /** The places that are worth a run. Default: the first few and the last of each topic or partition. */
   choose?(baseline: Observation): Place[];
-  /** Tells the user that {@link choose} has left out steps. */
-  explainChoice?(baseline: Observation): string | undefined;
   /** Why a test has no such place. */
-  explainNone(wording: Wording, baseline: Observation): string;
+  explainNone(wording: Wording, baseline: Observation): Gap;
 }
 
 /** Limits that keep tests with many records fast. */
@@ -30,17 +34,17 @@ const maxPlaces = 3;
 const maxWrites = 6;
 const maxSteps = 5;
 
-function noInput({ input, ownInput }: Wording, { inputs, trace }: Observation): string {
-  if (inputs.length > 0) return `no service has fetched a record from ${input}`;
-  const [fetched] = trace.deliveries.map(({ partition }) => topicOf(partition)).filter((topic) => trace.written.has(topic));
-  if (fetched === undefined || ownInput === undefined) return `they are for a service that consumes records from ${input}`;
-  return `if the test writes to ${fetched} with its own client, add ${ownInput.replace('TOPIC', fetched)}`;
+function noInput({ input, ownInput }: Wording, { inputs, trace }: Observation): Gap {
+  const reason = `no service has fetched a record from ${input}`;
+  const [fetched] = trace.deliveries.map(({ partition }) => topicOf(partition)).filter((topic) => trace.stored.has(topic));
+  if (inputs.length > 0 || fetched === undefined || ownInput === undefined) return { reason };
+  return { reason, remedy: `add ${ownInput.replace('TOPIC', fetched)} if the test writes to ${fetched} with its own client` };
 }
 
-/** Says how to give the explorer a database. Undefined if it has seen calls. */
-export function explainNoDatabase(wording: Wording, { database }: Observation): string | undefined {
-  if (database === 'unknown') return `the explorer sees no database: use ${wording.database}`;
-  return database === 'unused' ? `the explorer has seen no call through ${wording.database}` : undefined;
+/** Undefined if the explorer has seen calls to a database. */
+export function explainNoDatabase(wording: Wording, { database }: Observation): Gap | undefined {
+  if (database === 'unknown') return { reason: 'the explorer sees no database', remedy: `use ${wording.database}` };
+  return database === 'unused' ? { reason: `the explorer has seen no call through ${wording.database}` } : undefined;
 }
 
 /** Leaves out the deliveries to a consumer of the test. */
@@ -81,7 +85,7 @@ export const writes: Target = {
       trace.writes.flatMap(({ topic, before, isAtStart }) => (isAtStart ? [] : { place: topic, at: before + 1 })),
       maxWrites,
     ),
-  explainNone: () => 'no service has written a record after its start',
+  explainNone: () => ({ reason: 'no service has written a record after its start' }),
 };
 
 /** The records that make the services work: their input, or their output if they consume nothing. */
@@ -127,11 +131,7 @@ export const calls: Target = {
     // A handler skips most of its steps for a repeat, so the first record then shows more.
     return all.length <= maxSteps || repeatsInput(baseline) ? all.slice(0, maxSteps) : ofLastRecord(baseline, 'call');
   },
-  explainChoice(baseline) {
-    const [all, chosen] = [calls.all(baseline).length, calls.choose!(baseline).map(({ at }) => at)];
-    return chosen.length === all ? undefined : `at other calls than ${chosen.join(', ')}; the handlers make ${all} calls`;
-  },
-  explainNone: (wording, baseline) => explainNoDatabase(wording, baseline) ?? 'no handler of a record has called the database',
+  explainNone: (wording, baseline) => explainNoDatabase(wording, baseline) ?? { reason: 'no handler of a record has called the database' },
 };
 
 /** The calls and writes for the last record. After a pause in an earlier record, nearly every handler would overwrite newer data. */
@@ -139,7 +139,7 @@ export const lastSteps: Target = {
   separator: '#',
   all: (baseline) => [...stepsOf(baseline, 'call'), ...stepsOf(baseline, 'write')],
   choose: (baseline) => [...ofLastRecord(baseline, 'call'), ...ofLastRecord(baseline, 'write')],
-  explainNone: () => 'no handler of a record has written a record or called the database',
+  explainNone: () => ({ reason: 'no handler of a record has written a record or called the database' }),
 };
 
 function stepsOf({ trace }: Observation, type: Step['place']): Place[] {

@@ -2,11 +2,13 @@ import type { InterceptedRequest } from '#broker';
 import { nameOf } from '#client';
 import { batchesIn, type ErrorName } from '#protocol';
 import type { FetchRequest, FetchResponse } from '#protocol/apis/fetch.ts';
+import type { ListOffsetsRequest } from '#protocol/apis/list-offsets.ts';
 import type { OffsetFetchRequest, OffsetFetchResponse } from '#protocol/apis/offset-fetch.ts';
 import type { ProduceRequest } from '#protocol/apis/produce.ts';
 import { pluralize } from '#text';
 import { getOrInsert } from '#util';
 import type { DirectCluster } from '../direct-cluster.ts';
+import { leaderOf } from '../emptied-topics.ts';
 import type { PlacedRecords } from '../produce-records.ts';
 import type { Story } from './story.ts';
 import { quietMs } from './times.ts';
@@ -22,6 +24,7 @@ export interface Delivery {
 /** Records for one topic in a Produce request. */
 export interface Write {
   readonly topic: string;
+  readonly partitions: readonly number[];
   /** How many records the services had sent to this topic before this request. */
   readonly before: number;
   /** The key and value of each record. */
@@ -54,6 +57,16 @@ export interface Commit {
   readonly offset: number;
 }
 
+/**
+ * What a history is made of. A `commit` has the records that all their groups have committed. A `hit` names the target of the fault;
+ * without `records`, it is the step before. At an `interruption`, the fault has kept a handler from finishing.
+ */
+export type Event =
+  | (Delivery & ({ readonly type: 'delivery'; readonly groups: number } | { readonly type: 'commit' }))
+  | { readonly type: 'step'; readonly text: 'database call' | 'write' }
+  | { readonly type: 'start' | 'interruption' }
+  | { readonly type: 'hit'; readonly records?: readonly Delivery[]; readonly write?: Write | undefined };
+
 type Named = { readonly name?: string; readonly topic?: string; readonly topicId?: string };
 type Commits = { topics: (Named & { partitions: { partitionIndex: number; committedOffset: bigint; errorCode: ErrorName }[] })[] };
 
@@ -63,8 +76,9 @@ export class Trace {
   readonly writes: Write[] = [];
   /** The steps of the handlers. */
   readonly steps: Step[] = [];
-  /** The number of acknowledged records, by topic. */
-  readonly written = new Map<string, number>();
+  readonly events: Event[] = [];
+  /** The key and value of each acknowledged record, by topic. */
+  readonly stored = new Map<string, string[]>();
   /** The number of input records that have been written, by partition. */
   readonly sent = new Map<string, number>();
   /** The offset up to which records were delivered, by partition. */
@@ -73,16 +87,11 @@ export class Trace {
   readonly fetched = new Set<string>();
   /** The topics that each group reads. A group without partitions is missing. */
   readonly groups = new Map<string, Set<string>>();
-  redeliveries = 0;
   /** The number of all calls to the database, and whether one came before any record, as from a service that polls. */
   calls = 0;
   pollsDatabase = false;
   usesStreams = false;
-  /** Whether the services have committed all their records while the database was unavailable. */
-  hasCommittedInOutage = false;
-  /**
-   * Monotonic times of the latest activity, delivery, commit and fetch. Activity means a delivery, a write, or a commit of a new offset.
-   */
+  /** Monotonic times of the latest activity, delivery, commit and fetch. Activity is a delivery, a write, or a commit of a new offset. */
   activeAt = 0;
   deliveredAt = 0;
   committedAt = 0;
@@ -93,9 +102,9 @@ export class Trace {
   reactionMs = 0;
   readonly #cluster: DirectCluster;
   readonly #story: Story;
-  /**
-   * The fetch offsets of each connection. They are stored, because an incremental fetch lists only the offsets that have changed (KIP-227).
-   */
+  /** The offset after the last record that the services have written, by partition. */
+  readonly #ends = new Map<string, number>();
+  /** The fetch offsets of each connection. An incremental fetch lists only the offsets that have changed (KIP-227). */
   readonly #fetchOffsets = new Map<InterceptedRequest['connection'], Map<string, bigint>>();
   readonly #logStartOffsets = new Map<string, bigint>();
   /** The first offset that each group has fetched, by group and partition. */
@@ -108,6 +117,8 @@ export class Trace {
   readonly #handledOffsets = new Map<string, number>();
   /** The groups that have not asked for their offsets since the services were last started. */
   #absentGroups = new Set<string>();
+  #hasRedelivered = false;
+  #hasAskedForEnd = false;
 
   constructor(cluster: DirectCluster, story: Story) {
     this.#cluster = cluster;
@@ -121,12 +132,24 @@ export class Trace {
   /** Names a client by its group, which users know better than the client id. */
   actorOf({ clientId }: InterceptedRequest): string {
     const groups = [...(this.#groupsOfClients.get(clientId ?? '') ?? this.groups.keys())].filter((group) => this.groups.has(group));
-    return groups.length === 1 ? groups[0]! : 'the service';
+    return groups.length === 1 ? `group ${groups[0]}` : 'the service';
   }
 
   noteStart(): void {
     this.upAt = undefined;
+    this.events.push({ type: 'start' });
     this.#absentGroups = new Set(this.groups.keys());
+  }
+
+  /** Notes that the fault hits a record. @param offset default: that of the next input record */
+  noteHit(partition: string, offset = this.sent.get(partition) ?? 0): void {
+    this.events.push({ type: 'hit', records: [{ partition, from: offset, until: offset + 1 }] });
+  }
+
+  noteListOffsets({ request }: InterceptedRequest): void {
+    this.#hasAskedForEnd ||= (request as ListOffsetsRequest).topics.some(({ partitions }) =>
+      partitions.some(({ timestamp }) => timestamp === -1n),
+    );
   }
 
   noteInput({ topic, records }: PlacedRecords): void {
@@ -182,11 +205,12 @@ export class Trace {
   noteDelivery(received: InterceptedRequest, delivery: Delivery): void {
     const { partition, from, until } = delivery;
     // A fetch does not name its group. So a record is repeated only when it is delivered more often than there are groups to read it.
-    const readers = this.#readersOf(partition).length;
+    const groups = Math.max(1, this.#readersOf(partition).length);
     const earlier = this.deliveries.filter((each) => each.partition === partition);
-    const isRepeat = earlier.filter((each) => each.from <= from && from < each.until).length >= Math.max(1, readers);
-    if (isRepeat) this.redeliveries++;
+    const isRepeat = earlier.filter((each) => each.from <= from && from < each.until).length >= groups;
+    this.#hasRedelivered ||= isRepeat;
     this.deliveries.push(delivery);
+    this.events.push({ type: 'delivery', ...delivery, groups });
     this.positions.set(partition, Math.max(until, this.positions.get(partition) ?? 0));
     this.activeAt = this.deliveredAt = this.now;
     const offsets = until - from === 1 ? `offset ${from}` : `offsets ${from} ${until - from === 2 ? 'and' : 'to'} ${until - 1}`;
@@ -199,7 +223,8 @@ export class Trace {
       const topic = this.topicOf(data);
       const previous = this.writes.findLast((write) => write.topic === topic);
       const contents = data.partitionData.flatMap(({ records }) => contentsOf(records));
-      return { topic, before: previous === undefined ? 0 : previous.before + previous.contents.length, contents, isAtStart };
+      const partitions = data.partitionData.map(({ index }) => index);
+      return { topic, partitions, before: previous === undefined ? 0 : previous.before + previous.contents.length, contents, isAtStart };
     });
     if (this.deliveries.length > 0) this.reactionMs = Math.max(this.reactionMs, this.now - this.activeAt);
     this.upAt ??= this.now;
@@ -216,18 +241,24 @@ export class Trace {
     // Also count the steps right after a commit, because some clients commit before the handler runs.
     const isInHandler =
       this.deliveries.length > 0 &&
-      (this.now - this.activeAt < quietMs || [...this.positions].some(([name, end]) => !this.#isCommitted(name, end)));
+      (this.now - this.activeAt < quietMs || [...this.positions].some(([name, end]) => this.#findCommitted(name) < end));
     const at = isInHandler ? (this.steps.findLast((step) => step.place === place)?.at ?? 0) + 1 : undefined;
     const text = place === 'write' ? `a write to ${writes.map(({ topic }) => topic).join(' and ')}` : `call ${at} to the database`;
     const step = { place, at, access, text, writes, connection } as const;
-    if (isInHandler) this.steps.push(step);
+    if (!isInHandler) return step;
+    this.steps.push(step);
+    this.events.push({ type: 'step', text: place === 'call' ? 'database call' : place });
     return step;
   }
 
-  noteWritten(received: InterceptedRequest, { topic, contents }: Write, error: string | undefined): void {
-    if (error === undefined) this.written.set(topic, (this.written.get(topic) ?? 0) + contents.length);
+  noteWritten({ topic, partitions, contents }: Write, error: string | undefined): void {
+    if (error === undefined) getOrInsert(this.stored, topic, () => []).push(...contents);
+    for (const partition of error === undefined ? partitions : []) {
+      const { logEndOffset, logStartOffset } = leaderOf(this.#cluster, topic, partition).log;
+      this.#ends.set(nameOf({ topic, partition }), Number(logEndOffset - logStartOffset));
+    }
     this.activeAt = this.now;
-    this.#story.tell(`${this.actorOf(received)} writes ${pluralize(contents.length, 'record')} to ${topic}${error ? `: ${error}` : ''}`);
+    this.#story.tell(`the service writes ${pluralize(contents.length, 'record')} to ${topic}${error ? `: ${error}` : ''}`);
   }
 
   commitsIn({ request }: InterceptedRequest): Commit[] {
@@ -246,8 +277,11 @@ export class Trace {
     for (const { partition, offset } of commits) {
       this.#noteReader(groupId, topicOf(partition));
       this.#handledOffsets.set(`${partition} ${groupId}`, offset);
+      const from = this.#findCommitted(partition);
       if (error === undefined) this.#committedOffsets.set(`${partition} ${groupId}`, offset);
-      const text = `${groupId} commits offset ${offset} of ${partition}${error ? `: ${error}` : ''}`;
+      const until = this.#findCommitted(partition);
+      if (until > from) this.events.push({ type: 'commit', partition, from, until });
+      const text = `group ${groupId} commits offset ${offset} of ${partition}${error ? `: ${error}` : ''}`;
       if (this.#lastCommits.get(`${partition} ${groupId}`) === text) continue;
       this.#lastCommits.set(`${partition} ${groupId}`, text);
       this.activeAt = this.committedAt = this.now;
@@ -256,30 +290,30 @@ export class Trace {
   }
 
   /**
-   * The input partitions whose last record a group has neither committed, nor passed with its latest fetch.
+   * The partitions whose last record a group has neither committed, nor passed with its latest fetch.
    * @param needsCommit true to trust a fetch only together with a commit, because a client may fetch ahead of its handler. A refused commit
    * is enough if no record came again: franz-go then rejoins its group, keeps its position, and commits only after the next record
+   * @param laterStages the groups that count for the partitions which the services write. Default: all
    */
-  findBehind(needsCommit = false): string[] {
-    const hasFetched = (partition: string, count: number) => {
+  findBehind(needsCommit = false, laterStages?: readonly string[]): string[] {
+    const isBehind = ([partition, end]: [string, number]) => {
+      const isInput = this.sent.has(partition);
+      const readers = this.#readersOf(partition).filter((group) => isInput || (laterStages?.includes(group) ?? true));
+      if ((!isInput && readers.length === 0) || this.#findCommitted(partition, readers) >= end) return false;
+      if (needsCommit && (this.#hasRedelivered || this.#findCommitted(partition, readers, this.#handledOffsets) < end)) return true;
       const start = Number(this.#logStartOffsets.get(partition));
       const passed = [...this.#fetchOffsets].filter(
-        ([{ isClosedByClient }, offsets]) => !isClosedByClient && Number(offsets.get(partition)) - start >= count,
+        ([{ isClosedByClient }, offsets]) => !isClosedByClient && Number(offsets.get(partition)) - start >= end,
       );
       // A fetch does not name its group, so count the connections.
-      return passed.length >= Math.max(1, this.#readersOf(partition).length);
+      return passed.length < Math.max(1, readers.length);
     };
-    const isHandled = (partition: string, count: number) =>
-      !needsCommit || (this.redeliveries === 0 && this.#isCommitted(partition, count, this.#handledOffsets));
-    return [...this.sent]
-      .filter((sent) => !this.#isCommitted(...sent) && !(isHandled(...sent) && hasFetched(...sent)))
-      .map(([partition]) => partition);
+    return [...new Set([...this.sent, ...this.#ends].filter(isBehind).map(([partition]) => partition))];
   }
 
-  /** Whether a partition has readers, and all of them have committed this offset. */
-  #isCommitted(partition: string, offset: number, offsets = this.#committedOffsets): boolean {
-    const readers = this.#readersOf(partition);
-    return readers.length > 0 && readers.every((group) => (offsets.get(`${partition} ${group}`) ?? 0) >= offset);
+  /** The offset that all these groups have committed. */
+  #findCommitted(partition: string, readers = this.#readersOf(partition), offsets = this.#committedOffsets): number {
+    return readers.length === 0 ? 0 : Math.min(...readers.map((group) => offsets.get(`${partition} ${group}`) ?? 0));
   }
 
   #readersOf(partition: string): string[] {
@@ -300,7 +334,11 @@ export class Trace {
         ...topic,
         partitions: topic.partitions.map((each) => {
           const first = this.#firstOffsets.get(`${this.#nameOf(topic, each.partitionIndex)} ${group}`);
-          return each.committedOffset < 0n && each.errorCode === 'NONE' && first !== undefined ? { ...each, committedOffset: first } : each;
+          if (each.committedOffset >= 0n || each.errorCode !== 'NONE' || first === undefined) return each;
+          // The offset changes nothing for a client that starts at the earliest one, or in a partition without records.
+          if (this.#hasAskedForEnd && this.sent.has(this.#nameOf(topic, each.partitionIndex)))
+            this.#story.remarks.add('explore gave a group without commits its first offset back');
+          return { ...each, committedOffset: first };
         }),
       }));
     };

@@ -1,15 +1,12 @@
 import { Consumer, type Message, Producer, stringSerializers } from '@platformatic/kafka';
+import type { Service } from '#embed';
 import { invoiceFor, type Output, parseOrder, type Services } from './service.ts';
 
 type Input = Message<Buffer, Buffer, Buffer, Buffer>;
 type Send = (output: Output) => Promise<unknown>;
 
-/** Commits each record after `handle`. An error of `handle` ends the loop, so that no later commit skips its record. */
-async function start(
-  brokers: string[],
-  handle: (input: Input, send: Send) => unknown,
-  { autocommit = false } = {},
-): Promise<() => Promise<void>> {
+/** Commits each record after `handle`. An error of `handle` ends the service, so that no later commit skips its record. */
+async function start(brokers: string[], handle: (input: Input, send: Send) => unknown, { autocommit = false } = {}): Promise<Service> {
   const options = { clientId: 'billing', bootstrapBrokers: brokers };
   const producer = new Producer({ ...options, serializers: stringSerializers });
   const consumer = new Consumer({ ...options, groupId: 'billing' });
@@ -21,13 +18,14 @@ async function start(
       if (!autocommit) await Promise.resolve(input.commit()).catch(() => {});
     }
   };
-  const consuming = consume().catch(() => {});
-  return async () => {
+  const exited = consume().then(() => 'its input has ended', String);
+  const stop = async () => {
     await inputs.close();
-    await consuming;
+    await exited;
     await consumer.close();
     await producer.close();
   };
+  return { stop, exited };
 }
 
 const bill = ({ value }: Input, send: Send) => send(invoiceFor(parseOrder(value)));

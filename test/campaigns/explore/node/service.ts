@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Service } from '#embed';
 
 /** The input of most services, as JSON. */
 export interface Order {
@@ -17,8 +18,8 @@ export interface Environment {
   readonly hasBug: boolean;
 }
 
-/** Starts a service in the group `billing`. @returns the function that stops it */
-export type StartService = (environment: Environment) => Promise<() => Promise<void>>;
+/** Starts a service in the group `billing`. @returns how to stop it */
+export type StartService = (environment: Environment) => Promise<Service | (() => Promise<void>)>;
 
 export type Services = Readonly<Record<string, StartService>>;
 

@@ -24,7 +24,9 @@ describe.each(relays)('a relay with $client', (relay) => {
     const report = await reportOn(relay, ['faulty']);
 
     expect(report).toMatchObject({ passed: false, faults: ['failed-write:invoices#1'] });
-    expect(report.message).toMatch(/invoices lacks: "ann: invoice for tea".*\nThe input was committed, but its output was never written/s);
+    expect(report.message).toMatch(
+      /invoices lacks: "ann: invoice for tea".*The write to invoices was never stored.\nCommit an offset, or remove/s,
+    );
   });
 
   test('explore finds no bug in a relay that commits its offsets after its writes', async () => {
@@ -38,7 +40,7 @@ describe.runIf(goRelay !== undefined)('a relay that retries its writes until the
 
     expect(report).toMatchObject({ passed: false, faults: ['crash:invoices#1'] });
     expect(report.message).toContain('invoices lacks: "ann: invoice for tea"');
-    expect(report.message).not.toContain('The same bug shows with');
+    expect(report.message).not.toContain('also fails with');
   });
 
   test('the relay service passes `explore` if it commits its offsets last', async () => {
