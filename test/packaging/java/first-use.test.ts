@@ -11,7 +11,7 @@ test("in a Maven project from docs/java.md, the story's KAFKA_FAULT shows the bu
 
   const build = await project.test('Maven', ['-DargLine=-XX:TieredStopAtLevel=1'], { KAFKA_FAULT: /KAFKA_FAULT='(.+?)'/.exec(story)![1] });
 
-  const isAboutOtherFaults = (line: string) => /^(The same bug shows|No bug showed|Not judged|Not tried)/.test(line);
+  const isAboutOtherFaults = (line: string) => /^(The test also fails with|The test passed with|Not judged|Not tried)/.test(line);
   expectStory(
     build,
     storyLines.filter((line) => !isAboutOtherFaults(line)),

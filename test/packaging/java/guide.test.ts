@@ -19,7 +19,7 @@ describe.each(['Maven', 'Gradle'] as const)('a new %s project with the examples 
     expectStory(await project.test(tool), storyLines);
   });
 
-  test('survives the faults with the fix of the guide', async () => {
+  test('passes with all faults after the fix of the guide', async () => {
     using project = createGuideProject(tool);
     exploreWallet(project);
     fixWallet(project);
@@ -28,6 +28,6 @@ describe.each(['Maven', 'Gradle'] as const)('a new %s project with the examples 
     const build = await project.test(tool, tool === 'Gradle' ? ['--info'] : []);
 
     expectPassed(build);
-    expect(build.output, endOf(build)).toMatch(/The test survives \d+ faults.*\bredelivery:/s);
+    expect(build.output, endOf(build)).toMatch(/The test passed with \d+ faults.*\bdatabase-outage:/s);
   });
 });

@@ -172,15 +172,8 @@ final class Services {
             tellExplorer(
                     "finishAction", "instance", instance, "host", "listeners", "testGroups", listeners.testGroups());
         } else {
-            boolean isProcess = started instanceof ServiceProcess;
-            tellExplorer(
-                    "finishAction",
-                    "instance",
-                    instance,
-                    "host",
-                    isProcess ? "process" : "thread",
-                    "canBeKilled",
-                    isProcess);
+            String host = started instanceof ServiceProcess ? "process" : "thread";
+            tellExplorer("finishAction", "instance", instance, "host", host);
         }
     }
 

@@ -1,5 +1,7 @@
 package services;
 
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Import;
@@ -29,6 +31,16 @@ abstract class Credits {
         @KafkaListener(topics = "payments", groupId = "wallet")
         void handle(String id) {
             credit(id);
+        }
+    }
+
+    /** Credits a payment twice after a real restart, which empties its set. */
+    static class WithIdsInMemory extends Credits {
+        static final Set<String> SEEN = ConcurrentHashMap.newKeySet();
+
+        @KafkaListener(topics = "payments", groupId = "wallet")
+        void handle(String id) {
+            if (SEEN.add(id)) credit(id);
         }
     }
 

@@ -15,11 +15,14 @@ import javax.sql.DataSource;
 import org.h2.jdbc.JdbcConnection;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.kafka.core.KafkaTemplate;
 
@@ -35,6 +38,7 @@ class CreditsTest {
         void clearDatabase() {
             database.update("delete from bookings");
             database.update("delete from handled");
+            Credits.WithIdsInMemory.SEEN.clear();
         }
 
         @Explore(inputs = "payments", fault = "redelivery:payments-0@0")
@@ -78,6 +82,9 @@ class CreditsTest {
     @SpringBootTest(classes = Credits.WithoutIds.class)
     static class WithoutIds extends Scenario {}
 
+    @SpringBootTest(classes = Credits.WithIdsInMemory.class)
+    static class WithIdsInMemory extends Scenario {}
+
     @SpringBootTest(classes = Credits.WithoutTransaction.class)
     static class WithoutTransaction extends Scenario {}
 
@@ -96,6 +103,13 @@ class CreditsTest {
     @Test
     void withTheAdvisedLineTheDoubleCreditIsFound() {
         assertThat(failuresOf(WithoutIds.class, "waitsAndPolls")).contains("Kafka can deliver a record twice", "1000");
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void theSummarySaysBesideARestartThatTheBeansKeptTheirMemory(CapturedOutput output) {
+        assertThat(failuresOf(WithIdsInMemory.class, "waitsAndPolls")).isEmpty();
+        assertThat(output.getOut()).containsPattern("redelivery:payments-0@0.*beans kept their memory");
     }
 
     @Test
@@ -119,7 +133,7 @@ class CreditsTest {
         assertThat(failuresOf(Correct.class, "unwraps")).isEmpty();
     }
 
-    private static String failuresOf(Class<?> scenario, String method) {
+    static String failuresOf(Class<?> scenario, String method) {
         var listener = new SummaryGeneratingListener();
         var request = LauncherDiscoveryRequestBuilder.request().selectors(selectMethod(scenario, method, TestCluster.class.getName()));
         LauncherFactory.create().execute(request.build(), listener);

@@ -30,8 +30,8 @@ class ServicesTest {
 
     private static final List<Service> SERVICES = List.of(
             new Service("bookings-buggy", BookingsScenario.Buggy.class, "Kafka can deliver a record twice"),
-            new Service("billing-buggy", BillingScenario.Buggy.class, "its output was never written"),
-            new Service("addresses-buggy", AddressesScenario.Buggy.class, "although the database has failed"),
+            new Service("billing-buggy", BillingScenario.Buggy.class, "The write to invoices was never stored"),
+            new Service("addresses-buggy", AddressesScenario.Buggy.class, "If the database fails, retry with pauses"),
             new Service("bookings-correct", BookingsScenario.Correct.class),
             new Service("billing-correct", BillingScenario.Correct.class),
             new Service("addresses-correct", AddressesScenario.Correct.class),
