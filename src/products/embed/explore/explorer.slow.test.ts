@@ -442,7 +442,7 @@ test("the summary says that a restart in the test's process keeps global variabl
   await using cluster = await startCluster({ topics });
 
   expect((await cluster.explore(relayTest(cluster), { fault: 'redelivery:orders-0@0' })).summary).toMatch(
-    /\n {2}redelivery:orders-0@0, but the new instance had the global variables of the old one$/,
+    /\n {2}redelivery:orders-0@0, but the new instance kept the global variables$/,
   );
 });
 

@@ -220,7 +220,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
                 () => progress.isTestWaiting && progress.isQuiet(2 * progress.quietMs + recoveryMs),
                 retryMs + recoveryMs,
               );
-              stage.story.remarks.add('explore restarted the service after the failed write');
+              stage.story.remarks.add('explore restarted the service');
               // Let writes succeed soon after the service is told to stop, so that a handler that retries forever can finish.
               await restartAndEnd(stage, clientPauseMs, () => (phase = 'over'));
             });
@@ -382,7 +382,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
           const name = nameOf({ topic, partition: added });
           await progress.untilReadyFor(partition);
           trace.noteHit(name);
-          stage.story.remarks.add('explore restarted the service, so that it saw the new partition');
+          stage.story.remarks.add('explore restarted the service');
           // Restart the service, because a client takes minutes to notice a new partition.
           await stage.supervisor.restart('stop', async () => {
             await addPartitions(cluster, topic, added + 1);

@@ -84,13 +84,15 @@ export function summarize(tally: Tally, { subject, judge }: Wording): string {
   const { passed, notJudged, notTried } = tally;
   const reasons = [...listByReason('Not judged', notJudged), ...listByReason('Not tried', notTried.map(joinRemedy))];
   if (passed.size === 0) return [`No fault could be judged, so the ${subject} has not been explored.`, ...reasons].join('\n');
+  const plain = [...passed.keys()].filter((name) => passed.get(name)!.length === 0);
+  const byKind = Array.from(Map.groupBy(plain, (name) => name.split(':')[0]).values(), (names) => indent(names.join(', ')));
   const heading = `The ${subject} passed with ${pluralize(passed.size, 'fault')}, judged only by ${judge}:`;
-  return [heading, ...listPassed([...passed]), ...describeGaps(tally)].join('\n');
+  return [heading, ...byKind, ...listRemarks(tally), ...describeGaps(tally)].join('\n');
 }
 
 /** Summarizes the faults that have shown no bug, for the end of a report. Empty if there are none. */
 export function summarizeOthers(tally: Tally, { subject }: Wording): string {
-  const remarked = listPassed([...tally.passed].filter(([, remarks]) => remarks.length > 0));
+  const remarked = listRemarks(tally);
   const heading = `The ${subject} passed with ${pluralize(tally.passed.size, 'other fault')}${remarked.length > 0 ? ', among them:' : '.'}`;
   return [...(tally.passed.size === 0 ? [] : [heading]), ...remarked, ...describeGaps(tally)].join('\n');
 }
@@ -99,11 +101,11 @@ export function joinRemedy({ fault, reason, remedy }: Plan['notTried'][number]):
   return { fault, reason: remedy === undefined ? reason : `${reason}: ${remedy}` };
 }
 
-/** Returns a line for each kind of fault. Faults with the same remarks share a line. */
-function listPassed(passed: readonly (readonly [string, readonly string[]])[]): string[] {
-  return Array.from(Map.groupBy(passed, ([name, remarks]) => remarks.join() || name.split(':')[0]).values(), (same) =>
-    indent([...same.map(([name]) => name), ...same[0]![1].map((remark, index) => `${index === 0 ? 'but' : 'and'} ${remark}`)].join(', ')),
-  );
+/** Names each remark once, after its faults. */
+function listRemarks({ passed }: Tally): string[] {
+  const faultsOf = (remark: string) => [...passed.keys()].filter((name) => passed.get(name)!.includes(remark)).join(', ');
+  const lines = Map.groupBy(new Set([...passed.values()].flat()), faultsOf);
+  return Array.from(lines, ([names, remarks]) => indent(`${names}, but ${remarks.join(', and ')}`));
 }
 
 /** Names only one next step, so that a summary stays short. The result has all reasons. */

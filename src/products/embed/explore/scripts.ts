@@ -169,7 +169,7 @@ export async function playOutage(stage: Stage, beginWork: () => unknown, when = 
     if (!(await progress.until(() => progress.hasDeliveredAll && database.failedAt >= downAt, progress.patienceMs)))
       throw new Error('the explorer has seen no call to the database for this record');
     await progress.until(async () => !database.isDown() || (await progress.hasCommittedAll()), retryMs);
-    if (!database.isDown()) story.remarks.add('the outage ended at that restart');
+    if (!database.isDown()) story.remarks.add('the outage ended at the restart');
   } finally {
     database.isDown = () => false;
   }

@@ -14,7 +14,7 @@ export type End = 'stop' | 'kill' | 'crash';
  * Where an instance runs. A `function` runs in this process, whose uncaught errors show a crash. A `thread` of Python or Java can end
  * unseen. `listeners` belong to a Spring context, which stays.
  */
-export type Host = 'process' | 'function' | 'thread' | 'listeners';
+type Host = 'process' | 'function' | 'thread' | 'listeners';
 
 /** A service, with what the test libraries of other languages know about it. */
 interface Instance extends Service {

@@ -3,18 +3,11 @@ import { describeAllGroups, removeMembers } from '../groups.ts';
 import { OptionError } from '../option-error.ts';
 import type { ResetParts } from '../reset.ts';
 import type { Progress } from './progress.ts';
-import { type End, type Host, Services, type Start } from './services.ts';
+import { type End, Services, type Start } from './services.ts';
 import { firstLineOf, type Story } from './story.ts';
 import { quietMs } from './times.ts';
 
 const maxCrashes = 3;
-const sameGlobals = 'the new instance had the global variables of the old one';
-/** What a new instance inherits here, but not in production. */
-const inherited: Partial<Record<Host, string>> = {
-  function: sameGlobals,
-  thread: sameGlobals,
-  listeners: 'only the listeners were restarted, and the beans kept their memory',
-};
 /** The connections of instances that have crashed in the test's process. They may outlive their run. */
 const ofDeadInstances = new WeakSet<object>();
 
@@ -148,7 +141,9 @@ export class Supervisor {
 
   #noteNewInstance(): void {
     this.restarts++;
-    for (const host of this.services.hosts) if (inherited[host] !== undefined) this.#story.remarks.add(inherited[host]);
+    for (const host of this.services.hosts)
+      if (host === 'listeners') this.#story.remarks.add('only the listeners were restarted, and the beans kept their memory');
+      else if (host !== 'process') this.#story.remarks.add('the new instance kept the global variables');
   }
 
   async #stopAndStart(how: End, readers: Promise<number>, whileDown: () => unknown): Promise<void> {
@@ -182,6 +177,7 @@ export class Supervisor {
     if (this.isEmpty || cluster.state === 'closed') return;
     const removeGone = async (group: DescribedGroup) => {
       const gone = group.members.filter(({ memberId }) => clients.presenceOf(group.groupId, memberId) !== 'connected');
+      if (gone.length > 0 && !this.#isEnding) this.#story.remarks.add('explore skipped the session timeout');
       await removeMembers(cluster, group, gone);
       return gone.length === group.members.length;
     };

@@ -254,8 +254,12 @@ export class Trace {
   noteWritten({ topic, partitions, contents }: Write, error: string | undefined): void {
     if (error === undefined) getOrInsert(this.stored, topic, () => []).push(...contents);
     for (const partition of error === undefined ? partitions : []) {
-      const { logEndOffset, logStartOffset } = leaderOf(this.#cluster, topic, partition).log;
-      this.#ends.set(nameOf({ topic, partition }), Number(logEndOffset - logStartOffset));
+      try {
+        const { logEndOffset, logStartOffset } = leaderOf(this.#cluster, topic, partition).log;
+        this.#ends.set(nameOf({ topic, partition }), Number(logEndOffset - logStartOffset));
+      } catch {
+        // With acks=0, a write to a partition without a leader has no error.
+      }
     }
     this.activeAt = this.now;
     this.#story.tell(`the service writes ${pluralize(contents.length, 'record')} to ${topic}${error ? `: ${error}` : ''}`);
@@ -333,11 +337,12 @@ export class Trace {
       return topics.map((topic) => ({
         ...topic,
         partitions: topic.partitions.map((each) => {
-          const first = this.#firstOffsets.get(`${this.#nameOf(topic, each.partitionIndex)} ${group}`);
+          const name = this.#nameOf(topic, each.partitionIndex);
+          const first = this.#firstOffsets.get(`${name} ${group}`);
           if (each.committedOffset >= 0n || each.errorCode !== 'NONE' || first === undefined) return each;
           // The offset changes nothing for a client that starts at the earliest one, or in a partition without records.
-          if (this.#hasAskedForEnd && this.sent.has(this.#nameOf(topic, each.partitionIndex)))
-            this.#story.remarks.add('explore gave a group without commits its first offset back');
+          if (this.#hasAskedForEnd && (this.sent.has(name) || this.#ends.has(name)))
+            this.#story.remarks.add("explore set the group's first offset");
           return { ...each, committedOffset: first };
         }),
       }));
