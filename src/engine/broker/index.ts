@@ -9,6 +9,7 @@ export type { MoreListener } from './config/broker-config.ts';
 export { threadHeapBytesOf } from './config/memory-limits.ts';
 export { rolesOf } from './config/roles.ts';
 export type { Telemetry } from './monitoring/telemetry.ts';
+export { findErrors } from './requests/find-errors.ts';
 export type { HandlerResult } from './requests/handler.ts';
 export type { InterceptedRequest, Interceptor } from './requests/interceptor.ts';
 export type { LocalCluster } from './requests/local-cluster.ts';

@@ -275,7 +275,7 @@ test('an uncaught error after a fault counts as a crash of the service, and the 
   };
 
   expect((await cluster.explore(crashing, { fault: 'duplicate:orders#1' })).summary).toMatch(
-    /passed with 1 fault.*but only after .* which had crashed/s,
+    /passed with 1 fault.*only after .* which had crashed/s,
   );
   expect(starts).toBe(2);
 });
@@ -330,7 +330,7 @@ test('a service whose handler has crashed is not blamed if its stop function wai
   };
 
   expect((await cluster.explore(crashing, { fault: 'database-outage:orders#1' })).summary).toMatch(
-    /passed with 1 fault.*but only after .* which had crashed/s,
+    /passed with 1 fault.*only after .* which had crashed/s,
   );
 });
 
@@ -361,7 +361,7 @@ async function startLoop({ brokers }: KafkaCluster, groupId: string, topic: stri
   await consumer.run({
     autoCommit: false,
     async eachMessage({ partition, message }) {
-      const commit = () => commits && consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }]);
+      const commit = async () => commits && consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }]);
       loop = loop.then(() => handle(String(message.value))).then(commit);
       loop.catch((error) => ended.resolve(String(error)));
     },
@@ -371,7 +371,7 @@ async function startLoop({ brokers }: KafkaCluster, groupId: string, topic: stri
 
 test.each([
   { exits: false, result: /^The test passes without faults, but fails if the database .*has seen no crash.*must also end the process/s },
-  { exits: true, result: /^The test passed .*orders#1, but only after explore had restarted the service, which had crashed/s },
+  { exits: true, result: /^The test passed .*orders#1, .*only after explore had restarted the service, which had crashed/s },
 ])('if an outage ends the loop of a consumer, the report says so (its process exits: $exits)', async ({ exits, result }) => {
   await using cluster = await startCluster({ topics });
   const saving = async (run: ExploreRun) => {
@@ -402,7 +402,9 @@ test('a service that retries only after 20 s is neither blamed nor restarted', a
     expect(saved.size).toBe(1);
   };
 
-  expect((await cluster.explore(saving, { fault: 'database-outage:orders#1' })).summary).toMatch(/\n {2}database-outage:orders#1$/);
+  expect((await cluster.explore(saving, { fault: 'database-outage:orders#1' })).summary).toMatch(
+    /\n {2}database-outage:orders#1, but the database failed for at most 1\.5 s$/,
+  );
 });
 
 test.each([true, false])('a wait for the first group also covers a slow second one (it commits: %s)', async (commits) => {

@@ -1,11 +1,10 @@
 /** Passes the requests of the services through the trace and the hooks of the fault. */
-import type { InterceptedRequest, Outcome } from '#broker';
+import { findErrors, type InterceptedRequest, type Outcome } from '#broker';
 import type { FetchResponse } from '#protocol/apis/fetch.ts';
 import type { OffsetFetchResponse } from '#protocol/apis/offset-fetch.ts';
 import { isJoin } from './instances.ts';
 import { reject } from './scripts.ts';
 import type { FaultHooks, Stage } from './stage.ts';
-import { errorIn } from './trace.ts';
 
 type Handler = (stage: Stage, hooks: FaultHooks, received: InterceptedRequest) => Outcome;
 
@@ -81,6 +80,10 @@ const handlers: Partial<Record<string, Handler>> = {
       return response;
     }),
 };
+
+function errorIn(response: Awaited<Outcome>): string | undefined {
+  return response === 'close' ? 'no response' : findErrors(Object(response), () => undefined)[0]?.error;
+}
 
 /** Serves a request when `delay` has settled, or at once without a delay. */
 function after(delay: Promise<unknown> | undefined, serve: () => Outcome): Outcome {

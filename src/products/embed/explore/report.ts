@@ -105,7 +105,9 @@ export function joinRemedy({ fault, reason, remedy }: Plan['notTried'][number]):
 function listRemarks({ passed }: Tally): string[] {
   const faultsOf = (remark: string) => [...passed.keys()].filter((name) => passed.get(name)!.includes(remark)).join(', ');
   const lines = Map.groupBy(new Set([...passed.values()].flat()), faultsOf);
-  return Array.from(lines, ([names, remarks]) => indent(`${names}, but ${remarks.join(', and ')}`));
+  return Array.from(lines, ([names, remarks]) =>
+    indent(`${names}, but ${names.includes(',') ? 'in each run ' : ''}${remarks.join(', and ')}`),
+  );
 }
 
 /** Names only one next step, so that a summary stays short. The result has all reasons. */

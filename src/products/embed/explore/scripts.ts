@@ -1,10 +1,8 @@
 /** The steps from which faults.ts builds its faults. */
 import type { InterceptedRequest, Outcome } from '#broker';
-import { nameOf, Producer, sendToTransactionCoordinator } from '#client';
+import { nameOf, Producer, Transactions } from '#client';
 import { sleep } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
-import { endTxn } from '#protocol/apis/end-txn.ts';
-import { initProducerId } from '#protocol/apis/init-producer-id.ts';
 import type { ProduceRequest } from '#protocol/apis/produce.ts';
 import { leaderOf } from '../emptied-topics.ts';
 import { untilAllMarkersWritten } from '../ending-transactions.ts';
@@ -132,22 +130,21 @@ export async function untilRetried(stage: Stage): Promise<void> {
   const { writes } = stage.trace;
   const [known, [content]] = [writes.length, writes.at(-1)!.contents];
   const hasRetried = () => writes.slice(known).some(({ contents }) => contents.includes(content!));
-  await untilRecovered(stage, hasRetried, retryMs, 'had not repeated its write');
+  await untilRecovered(stage, hasRetried, retryMs);
 }
 
 /**
  * Waits until the services show that they have recovered. A consumer that has stopped in a living process fails the run, because nothing
  * restarts it in production. Without that evidence, the explorer restarts the services, and says so.
- * @param state describes services that have not recovered
  */
-async function untilRecovered(stage: Stage, hasRecovered: () => boolean | Promise<boolean>, maxMs: number, state: string): Promise<void> {
+async function untilRecovered(stage: Stage, hasRecovered: () => boolean | Promise<boolean>, maxMs: number): Promise<void> {
   const { baseline, progress, story, supervisor, trace } = stage;
   const [startedAt, restarts] = [trace.now, supervisor.restarts];
   if (await progress.until(hasRecovered, maxMs)) return;
   await untilBackoffsEnd(stage);
   if (supervisor.restarts > restarts || supervisor.isRestarting || story.failure !== undefined || (await hasRecovered())) return;
   const isDead = !supervisor.services.hosts.has('thread') && baseline.trace.committedAt > 0 && (await progress.hasLag());
-  if (!isDead) return supervisor.help(state);
+  if (!isDead) return supervisor.help('stop');
   const seconds = Math.round((trace.now - startedAt) / 1000);
   story.fail('stopped', new Error(`After ${seconds} s, the service still has uncommitted records, and explore has seen no crash.`));
 }
@@ -164,6 +161,7 @@ export async function playOutage(stage: Stage, beginWork: () => unknown, when = 
   // End the outage when a crashed service is restarted. Few services can start without their database.
   database.isDown = () => supervisor.restarts === restarts;
   story.happen(`the database becomes unavailable${when}`);
+  story.remarks.add(`the database failed for at most ${retryMs / 1000} s`);
   try {
     await beginWork();
     if (!(await progress.until(() => progress.hasDeliveredAll && database.failedAt >= downAt, progress.patienceMs)))
@@ -181,8 +179,7 @@ export async function playOutage(stage: Stage, beginWork: () => unknown, when = 
     const signs = [database.usedAt > upAt, await progress.hasCommittedAll()];
     return progress.isQuick ? signs.includes(true) : !signs.includes(false);
   };
-  const maxMs = Math.max(progress.patienceMs, baseline.commitsPromptly ? 0 : clientTimerMs);
-  await untilRecovered(stage, hasRecovered, maxMs, 'had not finished its work');
+  await untilRecovered(stage, hasRecovered, Math.max(progress.patienceMs, baseline.commitsPromptly ? 0 : clientTimerMs));
 }
 
 /** Gives a service the time for slow retries. A quick run does not wait. */
@@ -196,32 +193,15 @@ export async function recreateTopic({ cluster }: Stage, name: string, partitions
   await replaceTopics(cluster, [name], [{ name, partitions, configs, replicationFactor: undefined }]);
 }
 
-export async function writeInTransaction(stage: Stage, topic: PlacedRecords['topic'], record: PlacedRecord): Promise<ProducedRecord> {
-  const { cluster } = stage;
+export async function writeInTransaction({ cluster }: Stage, topic: PlacedRecords['topic'], record: PlacedRecord): Promise<ProducedRecord> {
   const { partition } = record;
-  const transactionalId = 'kafka-lite-cluster-explore';
-  const request = { transactionalId, transactionTimeoutMs: 60_000 };
-  const { producerId, producerEpoch } = await sendToTransactionCoordinator(
-    cluster,
-    transactionalId,
-    initProducerId,
-    request,
-    ({ errorCode }) => errorCode,
-  );
-  const identity = { producerId, producerEpoch };
-  // No AddPartitionsToTxn is needed. In-process requests use the latest API versions, so the Produce request adds its partition to the
-  // transaction (KIP-890).
-  const producer = new Producer({ cluster, topic, identity, transactionalId });
+  const transactions = await Transactions.start(cluster, 'kafka-lite-cluster-explore');
+  const producer = new Producer({ cluster, topic, identity: transactions.identity, transactionalId: transactions.transactionalId });
   const offset = leaderOf(cluster, topic.name, partition).log.logEndOffset;
+  await transactions.addPartition(topic.name, partition);
   producer.add(partition, record);
   await producer.flush();
-  await sendToTransactionCoordinator(
-    cluster,
-    transactionalId,
-    endTxn,
-    { transactionalId, ...identity, committed: true },
-    ({ errorCode }) => errorCode,
-  );
+  await transactions.end('commit');
   await untilAllMarkersWritten(cluster);
   return { partition, offset };
 }

@@ -192,7 +192,7 @@ test.each([undefined, 'duplicate:orders#1'])('remarks stand beside their faults,
     fault !== undefined && fault === failing ? { failure } : /^(restart|downtime)/.test(fault ?? '') && { remarks: ['A', 'B'] },
   );
 
-  expect(summary ?? message).toContain('\n  restart:orders#1, downtime:orders#1, but A, and B\n');
+  expect(summary ?? message).toContain('\n  restart:orders#1, downtime:orders#1, but in each run A, and B\n');
 });
 
 test.each([

@@ -28,8 +28,8 @@ const maxErrorLength = 300;
 const keptEndLength = 120;
 /** FAILED in capitals is mostly a status in the service's data. */
 const errorWords = [/error|exception|fatal|panic|refused|violat|duplicate|cannot|could not|unable/i, /[Ff]ail/];
-/** A frame of a stack trace, a setting that Kafka's client prints, or a line of a level below warnings. */
-const noError = /^\s+(at |File "|\.\.\. \d|raise |[|^~]|[\w.]+ = )|\b(INFO|DEBUG|TRACE)\b/;
+/** A part of a stack trace, a setting that Kafka's client prints, or a line of a level below warnings. */
+const noError = /^\s+(at |File "|\.\.\. \d|raise |[|^~]|[\w.]+ = )|^ {4}.*[()]$|above exception|\b(INFO|DEBUG|TRACE)\b/;
 
 /** The report data of one run: its steps, the services' error lines, and its failure. */
 export class Story {

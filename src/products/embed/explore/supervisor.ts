@@ -67,13 +67,13 @@ export class Supervisor {
     this.#story.tell(`the service crashes: ${reason}`);
     if (this.#restarting !== undefined || this.#isEnding) return;
     if (!this.#hasFault || this.isEmpty || this.#crashesLeft-- <= 0) this.#story.fail('crash', new Error(`The service crashes: ${reason}`));
-    else void this.#progress.play(() => this.help('had crashed', 'crash'));
+    else void this.#progress.play(() => this.help('crash'));
   }
 
-  /** Restarts the services, although the fault itself does not. @param state follows "which" */
-  async help(state: string, how: End = 'stop'): Promise<void> {
-    this.#story.remarks.add(`only after explore had restarted the service, which ${state}`);
-    if (how === 'stop') this.#story.tell(`explore restarts the service, which ${state}`);
+  /** Restarts the services, although the fault itself does not. */
+  async help(how: End): Promise<void> {
+    this.#story.remarks.add(`only after explore had restarted the service${how === 'crash' ? ', which had crashed' : ''}`);
+    if (how === 'stop') this.#story.tell('explore restarts the service, in case that helps');
     await this.restart(how);
   }
 

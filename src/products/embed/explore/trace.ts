@@ -374,16 +374,6 @@ export function topicOf(partition: string): string {
   return partition.slice(0, partition.lastIndexOf('-'));
 }
 
-/** Returns the first error in a response. Works for any Kafka API. */
-export function errorIn(response: unknown): string | undefined {
-  if (response === 'close') return 'no response';
-  if (typeof response !== 'object' || response === null || ArrayBuffer.isView(response)) return undefined;
-  const { errorCode = 'NONE' } = response as { errorCode?: string };
-  return errorCode === 'NONE'
-    ? Object.values(response).reduce((found, field) => found ?? (typeof field === 'object' ? errorIn(field) : undefined), undefined)
-    : errorCode;
-}
-
 export function contentOf(key: Uint8Array | string | null, value: Uint8Array | string | null): string {
   return JSON.stringify([key, value].map((bytes) => bytes && Buffer.from(bytes).toString('latin1')));
 }
