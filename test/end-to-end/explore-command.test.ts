@@ -8,7 +8,7 @@ test('explore replays the run that KAFKA_FAULT specifies, and reports how a reco
   expect(result).toMatchObject({ code: 1, leftovers: [] });
   expect(result.stderr).toBe('Running the service twice without faults.\n1/1 failed-write:invoices#2\n');
   expect(result.stdout).toMatch(/^The service passes without faults, but fails if a write fails, and the service is restarted:\n/);
-  expect(result.stdout).toContain('  > the next write to invoices fails, and so do its retries\n');
+  expect(result.stdout).toContain('  > the next write to invoices fails, and so do retries with the same content\n');
   expect(result.stdout).toContain('    group relay commits offset 3 of orders-0\n');
   expect(result.stdout).toContain('  invoices lacks: "bob: invoice for milk"\n');
   expect(result.stdout).toContain('The write to invoices was never stored.\nCommit an offset, or remove');

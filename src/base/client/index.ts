@@ -61,7 +61,7 @@ export { Producer } from './producer/producer.ts';
 export { estimateRecordSize } from './producer/record-size.ts';
 export { maxBatchBytes, maxBatchRecords, SharedWriter, type WriteSeries } from './producer/shared-writer.ts';
 export { type Turn, takeTurn, waitForOpenTransaction } from './producer/transaction-turns.ts';
-export { isFenced, Transactions } from './producer/transactions.ts';
+export { isFenced } from './producer/transactions.ts';
 export { readMetadata } from './read-metadata.ts';
 export { FetchLoops } from './reader/fetch-loops.ts';
 export {

@@ -110,7 +110,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
         await write();
         stage.trace.noteHit(partition);
         stage.story.happen('the producer retries, and writes the last record again');
-        await stage.write(input);
+        await stage.write(input, 'explore');
       }),
     advice:
       "A producer that retries can write a record twice, at two offsets. Recognize a repeat by an id in the record, or correct that check. If your producers never retry, skip the fault 'duplicate'.",
@@ -208,7 +208,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
           if (phase === 'armed') {
             phase = 'failing';
             trace.events.push({ type: 'hit', write: hit });
-            stage.story.happen(`the next write to ${topic} fails, and so do its retries`);
+            stage.story.happen(`the next write to ${topic} fails, and so do retries with the same content`);
             void progress.play(async () => {
               // Wait for the periodic commit before restarting the service, because the service may not commit when it stops. Without a
               // commit, the record would be redelivered, and its loss would go unnoticed.
@@ -230,7 +230,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
       };
     },
     excuse: excuseDeadLetter,
-    advice: { lost: advice.loss },
+    advice: { lost: advice.loss, repeated: advice.repeat },
   },
 
   'retriable-error': {
@@ -269,7 +269,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     plan: ({ baseline, places }) =>
       baseline.services === 'killable' ? places.filter(({ place }, index) => place !== places[index - 1]?.place) : [],
     inject: (stage, topic, number) => killAt(stage, ({ writes }) => findWrite(writes, topic, number) !== undefined),
-    advice: { lost: advice.loss },
+    advice: { lost: advice.loss, repeated: advice.repeat },
   },
 
   'offset-gaps': {

@@ -1,13 +1,12 @@
 /** What has happened to the record that a fault hit. A report says nothing else about the cause of a failure. */
 import { pluralize } from '#text';
 import type { Observation, RunResult } from './observation.ts';
-import { timeInText } from './patterns.ts';
 import { isTimeout } from './story.ts';
 import type { Delivery, Event, Write } from './trace.ts';
 
 /**
  * The known histories of a record. `missed`: it was never delivered. `once` and `repeated` compare with the run without faults.
- * `abandoned`: it was committed, without another attempt after the fault had interrupted the service. `stalled`: it stayed uncommitted,
+ * `abandoned`: it was committed before the end of an interruption, or without another attempt. `stalled`: it stayed uncommitted,
  * and with `looping` it came again and again. `lost`: it was committed, but the write that the fault hit was never stored.
  */
 export type Fate = 'missed' | 'once' | 'repeated' | 'abandoned' | 'stalled' | 'looping' | 'lost';
@@ -69,14 +68,16 @@ function follow(partition: string, offset: number, { failure, seen: { trace } }:
   const untilCommit = commit < 0 ? events : events.slice(0, commit);
   const last = untilCommit.findLast(({ type }) => type === 'step' || type === 'delivery' || type === 'interruption');
   const interruption = events.find(({ type }) => type === 'interruption');
-  const isAbandoned = commit >= 0 && interruption !== undefined && (last === interruption || !untilCommit.includes(interruption));
+  const isEarly = interruption !== undefined && !untilCommit.includes(interruption);
+  const isAbandoned = commit >= 0 && (isEarly || last?.type === 'interruption');
   const isStalled = commit < 0 && (baseline.commitsPromptly || (baseline.trace.committedAt > 0 && isTimeout(failure!)));
   const usual: Fate = isAbandoned ? 'abandoned' : repeats > 0 ? 'repeated' : 'once';
   const times = `${['once', 'twice'][deliveries.length - 1] ?? `${deliveries.length} times`}${groups > 1 ? ` to ${groups} groups` : ''}`;
-  const end = commit < 0 ? 'not committed' : isAbandoned ? 'committed without another attempt after the fault' : 'committed';
+  const end =
+    commit < 0 ? 'not committed' : `committed${isEarly ? ' before the fault was over' : isAbandoned ? ' without another attempt' : ''}`;
   const steps = untilCommit.slice(events.indexOf(deliveries[0])).filter((event) => event.type === 'step');
   const work = [...Map.groupBy(steps, ({ text }) => text)].map(([text, { length }]) => pluralize(length, text)).join(' and ');
-  const text = `delivered ${times}, and ${end}.${work && ` In that time, the service sent ${work}.`}`;
+  const text = `delivered ${times}, and ${end}.${work && ` Meanwhile, the service sent ${work}, for this or other records.`}`;
   return {
     partition,
     offset,
@@ -86,10 +87,9 @@ function follow(partition: string, offset: number, { failure, seen: { trace } }:
   } as const;
 }
 
-/** A repeat may have a new random id. So a write is lost only if it has its usual content, or if its topic lacks a record. */
+/** A repeat may write other content. So a write is lost only if its topic also lacks a record. */
 function isLost({ topic, contents }: Write, seen: Observation, baseline: Observation): boolean {
-  const withoutTimes = (all: readonly string[] = []) => all.map((content) => content.replaceAll(timeInText, ''));
-  const [stored, usual] = [withoutTimes(seen.trace.stored.get(topic)), withoutTimes(baseline.trace.stored.get(topic))];
-  const lacksRecord = stored.length < (baseline.writtenBefore.get(seen.inputs.length)?.get(topic) ?? usual.length);
-  return withoutTimes(contents).some((content) => !stored.includes(content) && (lacksRecord || usual.includes(content)));
+  const stored = seen.trace.stored.get(topic) ?? [];
+  const usual = baseline.writtenBefore.get(seen.inputs.length)?.get(topic) ?? baseline.trace.stored.get(topic)?.length ?? 0;
+  return stored.length < usual && contents.some((content) => !stored.includes(content));
 }

@@ -132,6 +132,7 @@ function indent(line: string): string {
   return `  ${line}`;
 }
 
+/** Keeps the last lines too, because the commit often comes there. */
 function shorten(lines: readonly string[], count: number): readonly string[] {
-  return lines.length <= count ? lines : [...lines.slice(0, count - 1), '    ...'];
+  return lines.length <= count ? lines : [...lines.slice(0, count - 5), '    ...', ...lines.slice(-4)];
 }

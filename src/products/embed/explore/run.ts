@@ -128,9 +128,9 @@ export class Run implements Stage, RunControl {
     return produced;
   }
 
-  async write(input: PlacedRecords): Promise<ProducedRecord[]> {
+  async write(input: PlacedRecords, author = 'the test'): Promise<ProducedRecord[]> {
     if (input.records.length === 0) return [];
-    this.trace.noteInput(input);
+    this.trace.noteInput(input, author);
     this.progress.noteChange();
     return this.#parts.producer.write(input);
   }

@@ -1,8 +1,10 @@
 /** The steps from which faults.ts builds its faults. */
 import type { InterceptedRequest, Outcome } from '#broker';
-import { nameOf, Producer, Transactions } from '#client';
+import { nameOf, Producer, sendToTransactionCoordinator } from '#client';
 import { sleep } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
+import { endTxn } from '#protocol/apis/end-txn.ts';
+import { initProducerId } from '#protocol/apis/init-producer-id.ts';
 import type { ProduceRequest } from '#protocol/apis/produce.ts';
 import { leaderOf } from '../emptied-topics.ts';
 import { untilAllMarkersWritten } from '../ending-transactions.ts';
@@ -63,7 +65,7 @@ export function beforeInput(
       const known = stage.trace.writes.length;
       value = createValue(record);
       stage.story.happen(text);
-      await stage.write({ ...input, records: [{ ...record, value }] });
+      await stage.write({ ...input, records: [{ ...record, value }] }, 'explore');
       await stage.progress.untilIdle();
       await untilBackoffsEnd(stage);
       for (const content of stage.trace.writes.slice(known).flatMap(({ contents }) => contents)) reactions.add(content);
@@ -193,15 +195,32 @@ export async function recreateTopic({ cluster }: Stage, name: string, partitions
   await replaceTopics(cluster, [name], [{ name, partitions, configs, replicationFactor: undefined }]);
 }
 
-export async function writeInTransaction({ cluster }: Stage, topic: PlacedRecords['topic'], record: PlacedRecord): Promise<ProducedRecord> {
+export async function writeInTransaction(stage: Stage, topic: PlacedRecords['topic'], record: PlacedRecord): Promise<ProducedRecord> {
+  const { cluster } = stage;
   const { partition } = record;
-  const transactions = await Transactions.start(cluster, 'kafka-lite-cluster-explore');
-  const producer = new Producer({ cluster, topic, identity: transactions.identity, transactionalId: transactions.transactionalId });
+  const transactionalId = 'kafka-lite-cluster-explore';
+  const request = { transactionalId, transactionTimeoutMs: 60_000 };
+  const { producerId, producerEpoch } = await sendToTransactionCoordinator(
+    cluster,
+    transactionalId,
+    initProducerId,
+    request,
+    ({ errorCode }) => errorCode,
+  );
+  const identity = { producerId, producerEpoch };
+  // No AddPartitionsToTxn is needed. In-process requests use the latest API versions, so the Produce request adds its partition to the
+  // transaction (KIP-890).
+  const producer = new Producer({ cluster, topic, identity, transactionalId });
   const offset = leaderOf(cluster, topic.name, partition).log.logEndOffset;
-  await transactions.addPartition(topic.name, partition);
   producer.add(partition, record);
   await producer.flush();
-  await transactions.end('commit');
+  await sendToTransactionCoordinator(
+    cluster,
+    transactionalId,
+    endTxn,
+    { transactionalId, ...identity, committed: true },
+    ({ errorCode }) => errorCode,
+  );
   await untilAllMarkersWritten(cluster);
   return { partition, offset };
 }

@@ -234,7 +234,8 @@ test.each([
   ['a loss despite a repeat', 'd w r d c', [], 'delivered twice, and committed. The write to invoices was never stored.', advice.loss],
   ['no commit', 'd w r d', [], 'delivered twice, and not committed. The write to invoices was never stored.', advice.stalled],
   ['endless repeats', 'd w d d d', [], 'delivered 4 times, and not committed. The write to invoices was never stored.', advice.looping],
-  ['a repeat with its write', 'd w r d c', ['invoice'], 'delivered twice, and committed.', undefined],
+  ['a repeat with its write', 'd w r d c', ['invoice'], 'delivered twice, and committed.', advice.repeat],
+  ['a repeat with other content', 'd w r d c', ['refusal'], 'delivered twice, and committed.', advice.repeat],
 ])('after %s, a report has the history, and only advice that fits it', (_, events, invoices, history, remedy) => {
   const result = { ...happening(events, { stored: new Map([['invoices', invoices]]) }), errors: ['ERROR: duplicate key'] };
 
@@ -246,7 +247,7 @@ test.each([
   expect(message).toMatch(/look like errors:\n {2}ERROR: duplicate key$/);
 });
 
-const [early, again] = ['delivered once, and committed without another attempt', 'delivered twice, and committed'];
+const [early, again] = ['delivered once, and committed before the fault was over', 'delivered twice, and committed'];
 
 test.each([
   ['commits first', 'd0-2 c0-1 s c1-2 s', 'd0-2 c0-1 x i r d1-2 c1-2 s', [`0 was ${early}`], 'A record is lost if'],
@@ -275,7 +276,7 @@ test.each([
 ])('an outage with the history "%s" is a swallowed error only if nothing was tried again', (events, remedy) => {
   const { message } = search((fault) => fault !== undefined && happening(events), { fault: 'database-outage:orders#1' });
 
-  expect(message).toMatch(new RegExp(`database calls?\\.\n${remedy === undefined ? '' : `${remedy}\n`}Repeat this run`));
+  expect(message).toMatch(new RegExp(`other records\\.\n${remedy === undefined ? '' : `${remedy}\n`}Repeat this run`));
 });
 
 test('a record that is skipped after retries during an outage is a bug of its own, although the service also fails on repeats', () => {

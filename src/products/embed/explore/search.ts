@@ -69,10 +69,10 @@ export class Search {
         yield* this.#try({ fault, baseline, isExactlyOnce: this.#isExactlyOnce, waitsInProduce: ending === 'early' });
       }
     }
-    const postponed = this.#bugs.flatMap((bug) => bug.postponed);
+    const gap = { reason: 'a fault of its kind has failed', remedy: 'fix the bug first' };
     const notTried = [
+      ...this.#bugs.flatMap((bug) => bug.postponed).map((fault) => ({ fault: nameOfFault(fault), ...gap })),
       ...plan.notTried,
-      ...postponed.map((fault) => ({ fault: nameOfFault(fault), reason: 'fix the bug of their kind first' })),
     ];
     const tally = { passed: this.#passed, notJudged: this.#notJudged, notTried, repeatsInput: repeatsInput(baseline) };
     if (this.#bugs.length > 0) throw this.#errorOf(this.#bugs, summarizeOthers(tally, this.#wording));

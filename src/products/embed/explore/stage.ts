@@ -55,8 +55,8 @@ export interface Stage {
   readonly progress: Progress;
   readonly supervisor: Supervisor;
   readonly database: Database;
-  /** Writes input records. */
-  write(input: PlacedRecords): Promise<ProducedRecord[]>;
+  /** Writes input records. @param author for the story. Default: the test */
+  write(input: PlacedRecords, author?: string): Promise<ProducedRecord[]>;
 }
 
 /** Callbacks through which an injected fault can interfere with a run. */

@@ -152,10 +152,10 @@ export class Trace {
     );
   }
 
-  noteInput({ topic, records }: PlacedRecords): void {
+  noteInput({ topic, records }: PlacedRecords, author: string): void {
     for (const name of records.map(({ partition }) => nameOf({ topic: topic.name, partition })))
       this.sent.set(name, (this.sent.get(name) ?? 0) + 1);
-    this.#story.tell(`the test writes ${pluralize(records.length, 'record')} to ${topic.name}`);
+    this.#story.tell(`${author} writes ${pluralize(records.length, 'record')} to ${topic.name}`);
   }
 
   noteFetch({ connection, clientId, request }: InterceptedRequest): void {
