@@ -73,10 +73,11 @@ class Client implements Disposable {
   }
 }
 
+/** If localhost has two addresses, a refused connection has no message. kafkajs's registry client then reports a bare status 400. */
 function isTransient({ error = '', status }: Response): boolean {
   return (
     (status ?? 0) >= 500 ||
-    /ECONNREFUSED|ECONNRESET|socket hang up|connection (refused|reset|error)|status 400: $|KafkaJS\w*(Retries|Connection)/i.test(error)
+    /ECONNREFUSED|ECONNRESET|socket hang up|connection (refused|reset|error)|status 400(: )?$|KafkaJS\w*(Retries|Connection)/im.test(error)
   );
 }
 
