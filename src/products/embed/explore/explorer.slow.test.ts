@@ -440,6 +440,27 @@ test("a relay is not blamed for the repeats that the test's own consumer gets, a
   });
 });
 
+test.each([
+  { fault: 'redelivery:orders-0@0', result: /^The test passed with 1 fault/ },
+  { fault: 'duplicate:orders#1', result: /Not judged: .* a consumer of orders may be its own/ },
+])("with $fault, a listener of the test is not blamed for reading the service's input", async ({ fault, result }) => {
+  await using cluster = await startCluster({ topics });
+  const watching = async (run: ExploreRun) => {
+    const orders: string[] = [];
+    await run.start(() => startRelay(cluster));
+    // The Java module names such groups.
+    await run.start(async () => ({ ...(await startLoop(cluster, 'test', 'orders', (order) => orders.push(order))), testGroups: ['test'] }));
+    await cluster.produce('orders', 'paid');
+    await cluster.waitFor.lag('test', 0);
+    await cluster.waitFor.lag('relay', 0);
+    expect(orders).toEqual(['paid']);
+  };
+
+  const exploring = cluster.explore(watching, { fault });
+
+  expect(await exploring.then(({ summary }) => summary).catch(({ message }) => message)).toMatch(result);
+});
+
 test("the summary says that a restart in the test's process keeps global variables", async () => {
   await using cluster = await startCluster({ topics });
 

@@ -17,7 +17,8 @@ export function intercept(stage: Stage, hooks: FaultHooks, received: Intercepted
   return after(hooks.request?.(received), () => (handle === undefined ? received.serve() : handle(stage, hooks, received)));
 }
 
-const commit: Handler = ({ trace }, hooks, received) => {
+const commit: Handler = ({ trace }, allHooks, received) => {
+  const hooks = trace.isBystander((received.request as { groupId: string }).groupId) ? {} : allHooks;
   const commits = trace.commitsIn(received);
   return whenServed(
     after(hooks.commit?.(commits), () => received.serve()),

@@ -68,7 +68,7 @@ export class Planner {
     const isExactlyOnce = this.#options.guarantee === 'exactly-once';
     const planned =
       places.length === 0
-        ? target.explainNone(this.#wording, baseline)
+        ? { ...target.explainNone(this.#wording, baseline), lacksPlace: true }
         : plan({ baseline, places, isExactlyOnce, wording: this.#wording, includes: this.#includes });
     return 'reason' in planned ? planned : planned.map((place) => ({ kind, ...place }));
   }

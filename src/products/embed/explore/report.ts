@@ -113,7 +113,7 @@ function listRemarks({ passed }: Tally): string[] {
 /** Names only one next step, so that a summary stays short. The result has all reasons. */
 function describeGaps({ notJudged, notTried, repeatsInput }: Tally): string[] {
   const next = notTried.find(({ remedy }) => remedy !== undefined);
-  const names = notTried.map(({ fault }) => fault).join(', ');
+  const names = notTried.flatMap(({ fault, remedy, lacksPlace }) => (lacksPlace && !remedy ? [] : fault)).join(', ');
   return [
     ...(repeatsInput ? ['The input repeats a record, so a later copy can hide the loss of an earlier one.'] : []),
     ...listByReason('Not judged', notJudged),

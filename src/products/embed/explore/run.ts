@@ -70,7 +70,7 @@ export class Run implements Stage, RunControl {
     this.database = parts.database;
     this.trace = new Trace(parts.direct, this.story);
     this.progress = new Progress(parts, this.trace, this.story, trial);
-    this.supervisor = new Supervisor(parts, this.story, this.progress, fault !== undefined);
+    this.supervisor = new Supervisor(parts, this, fault !== undefined);
     this.#startedAt = this.trace.now;
     this.#hooks = fault === undefined ? {} : faults[fault.kind].inject(this, fault.place, fault.at ?? 0);
     this.#ownInput = new OwnInput(this, parts.inputTopics, (input) => this.#feed(input));
@@ -251,14 +251,15 @@ export class Run implements Stage, RunControl {
     const groups = consuming.filter((group) => !left.includes(group));
     const isOnlyOfServices = (topic: string) => {
       const readers = [...trace.groups].filter(([, topics]) => topics.has(topic));
-      return readers.length > 0 && readers.every(([group]) => groups.includes(group) && !supervisor.services.testGroups.has(group));
+      return readers.length > 0 && readers.every(([group]) => groups.includes(group) && !trace.testGroups.has(group));
     };
     const fetched = new Set(trace.positions.keys().map(topicOf));
     return { groups, readByTest: [...trace.stored.keys()].filter((topic) => fetched.has(topic) && !isOnlyOfServices(topic)) };
   }
 
   async #findUnfiltered(): Promise<string | undefined> {
-    for (const topic of this.cluster.state === 'open' ? this.baseline.readByTest : []) {
+    const shared = [...this.trace.groups].flatMap(([group, topics]) => (this.trace.isBystander(group) ? [...topics] : []));
+    for (const topic of this.cluster.state === 'open' ? [...this.baseline.readByTest, ...shared] : []) {
       const records = await readRecords(this.cluster, topic, {}).catch(() => []);
       const shown = this.show(topic, records).records;
       if (records.some((record, index) => record !== shown[index])) return topic;

@@ -176,7 +176,7 @@ test('the summary has one line for the faults that were not tried, with one next
   const { summary, notTried } = search(() => seeing({}, { database: 'unknown' }));
 
   expect(summary).toMatch(/^The test passed with 8 faults, judged only by its own assertions:\n( {2}.*\n)+Not tried: [^\n]*$/);
-  expect(summary).toContain('handler-pause. To try database-outage, use run.database() or run.proxy().');
+  expect(summary).toContain('handler-crash. To try database-outage, use run.database() or run.proxy().');
   expect(notTried).toEqual(gap('second-instance', "add the option include: ['second-instance'] if two instances"));
 });
 

@@ -17,7 +17,7 @@ export type End = 'stop' | 'kill' | 'crash';
 type Host = 'process' | 'function' | 'thread' | 'listeners';
 
 /** A service, with what the test libraries of other languages know about it. */
-interface Instance extends Service {
+export interface Instance extends Service {
   readonly host?: Host | undefined;
   /** The groups of its listeners that may belong to the test. */
   readonly testGroups?: readonly string[] | undefined;
@@ -29,7 +29,6 @@ const mustReturn = 'It must return while the service runs.';
 export class Services {
   /** Of all instances so far. */
   readonly hosts = new Set<Host>();
-  readonly testGroups = new Set<string>();
   readonly #clock: Clock;
   readonly #onExit: (reason: string) => void;
   readonly #running = new Set<Service>();
@@ -53,7 +52,7 @@ export class Services {
    * Starts a service. Rethrows any error of `start`.
    * @throws StuckServiceError if `start` does not return in time
    */
-  async start(start: Start): Promise<void> {
+  async start(start: Start): Promise<Instance> {
     const warning = this.#clock.after(graceMs, () => warn(undefined, `explore: a start function is still running. ${mustReturn}`));
     // Call `start` only after this function has noted it, because a service may write at once.
     const starting = resultWithin(
@@ -68,6 +67,7 @@ export class Services {
     });
     if (service === undefined)
       throw new StuckServiceError(`The service does not start: its start function has not ended after ${startMs / 1000} s. ${mustReturn}`);
+    return service;
   }
 
   /**
@@ -92,14 +92,13 @@ export class Services {
     return errors;
   }
 
-  async #register(start: Start): Promise<Service> {
+  async #register(start: Start): Promise<Instance> {
     const started = await start();
     const service: Instance = typeof started === 'function' ? { stop: started } : started;
     if (typeof service?.stop !== 'function')
       throw new OptionError('run.start(): the result', started, 'must be { stop }, or a function that stops the service');
     this.#running.add(service);
     this.hosts.add(service.host ?? (service.kill === undefined ? 'function' : 'process'));
-    for (const group of service.testGroups ?? []) this.testGroups.add(group);
     void service.exited?.then((reason) => this.#running.has(service) && this.#onExit(reason));
     return service;
   }

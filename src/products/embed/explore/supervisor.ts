@@ -4,8 +4,10 @@ import { OptionError } from '../option-error.ts';
 import type { ResetParts } from '../reset.ts';
 import type { Progress } from './progress.ts';
 import { type End, Services, type Start } from './services.ts';
+import type { Stage } from './stage.ts';
 import { firstLineOf, type Story } from './story.ts';
 import { quietMs } from './times.ts';
+import type { Trace } from './trace.ts';
 
 const maxCrashes = 3;
 /** The connections of instances that have crashed in the test's process. They may outlive their run. */
@@ -23,6 +25,7 @@ export class Supervisor {
   readonly #parts: ResetParts;
   readonly #story: Story;
   readonly #progress: Progress;
+  readonly #trace: Trace;
   readonly #hasFault: boolean;
   readonly #starts: Start[] = [];
   readonly #joined = new Set<object>();
@@ -30,10 +33,11 @@ export class Supervisor {
   #restarting: Promise<void> | undefined;
   #isEnding = false;
 
-  constructor(parts: ResetParts, story: Story, progress: Progress, hasFault: boolean) {
+  constructor(parts: ResetParts, { story, progress, trace }: Pick<Stage, 'story' | 'progress' | 'trace'>, hasFault: boolean) {
     this.#parts = parts;
     this.#story = story;
     this.#progress = progress;
+    this.#trace = trace;
     this.#hasFault = hasFault;
     this.services = new Services(parts.direct.clock, (reason) => this.noteCrash(reason));
   }
@@ -58,7 +62,7 @@ export class Supervisor {
     if (this.#isEnding) throw new Error('run.start(): this run has ended. Await it within the test.');
     await this.#restarting;
     this.#progress.noteStart();
-    await this.services.start(start);
+    for (const group of (await this.services.start(start)).testGroups ?? []) this.#trace.testGroups.add(group);
     this.#starts.push(start);
   }
 
@@ -126,7 +130,9 @@ export class Supervisor {
     const cluster = this.#parts.direct;
     const ownersIn = ({ members }: DescribedGroup) =>
       members.filter((member) => member.partitions?.some((each) => partitions?.includes(nameOf(each)) ?? true));
-    const groups = (await describeAllGroups(cluster)).filter((group) => ownersIn(group).length > 0);
+    const groups = (await describeAllGroups(cluster)).filter(
+      (group) => ownersIn(group).length > 0 && !this.#trace.isBystander(group.groupId),
+    );
     this.expiredAt = cluster.clock.monotonic();
     await Promise.all(groups.map((group) => removeMembers(cluster, group, ownersIn(group))));
     return groups.length;

@@ -17,6 +17,8 @@ export interface Place {
 export interface Gap {
   readonly reason: string;
   readonly remedy?: string;
+  /** True if the test has no place for the fault. Without a remedy, a summary leaves it out. */
+  readonly lacksPlace?: boolean;
 }
 
 export interface Target {

@@ -87,6 +87,8 @@ export class Trace {
   readonly fetched = new Set<string>();
   /** The topics that each group reads. A group without partitions is missing. */
   readonly groups = new Map<string, Set<string>>();
+  /** The groups of listeners that may belong to the test. */
+  readonly testGroups = new Set<string>();
   /** The number of all calls to the database, and whether one came before any record, as from a service that polls. */
   calls = 0;
   pollsDatabase = false;
@@ -133,6 +135,13 @@ export class Trace {
   actorOf({ clientId }: InterceptedRequest): string {
     const groups = [...(this.#groupsOfClients.get(clientId ?? '') ?? this.groups.keys())].filter((group) => this.groups.has(group));
     return groups.length === 1 ? `group ${groups[0]}` : 'the service';
+  }
+
+  /** Whether a group may belong to the test, and reads a topic beside a group of the services. It then gets no faults. */
+  isBystander(group: string): boolean {
+    const isOfServices = ([other, topics]: [string, Set<string>]) =>
+      !this.testGroups.has(other) && topics.values().some((topic) => this.groups.get(group)?.has(topic));
+    return this.testGroups.has(group) && [...this.groups].some(isOfServices);
   }
 
   noteStart(): void {
