@@ -461,6 +461,28 @@ test.each([
   expect(await exploring.then(({ summary }) => summary).catch(({ message }) => message)).toMatch(result);
 });
 
+test('a restart comes after its record, although the consumer holds its fetch for more bytes', async () => {
+  await using cluster = await startCluster({ topics });
+  const counts: number[] = [];
+  const counting = async (run: ExploreRun) => {
+    counts.length = 0;
+    await run.start(async () => {
+      const instance = counts.push(0) - 1;
+      const kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
+      const consumer = kafka.consumer({ groupId: 'counter', minBytes: 100_000, maxWaitTimeInMs: 3_000 });
+      await consumer.subscribe({ topic: 'orders', fromBeginning: true });
+      await consumer.run({ eachMessage: async () => void counts[instance]!++ });
+      return () => consumer.disconnect();
+    });
+    await cluster.produce('orders', ['a', 'b']);
+    await cluster.waitFor.lag('counter', 0);
+  };
+
+  await cluster.explore(counting, { fault: 'restart:orders#1' });
+
+  expect(counts).toEqual([1, 1]);
+});
+
 test("the summary says that a restart in the test's process keeps global variables", async () => {
   await using cluster = await startCluster({ topics });
 

@@ -47,9 +47,10 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
       return restarting(earlier.length > 0 ? { ...test, places: earlier } : test);
     },
     inject: (stage, topic, number) =>
-      atInput(stage, topic, number, async ({ write }) => {
+      atInput(stage, topic, number, async ({ partition, write }) => {
         await write();
-        await stage.progress.untilIdle();
+        await stage.progress.untilReadyFor(partition);
+        if (!stage.progress.hasDeliveredAll) throw new Error('the service had not fetched the record');
         stage.story.happen('the service is restarted');
         await stage.supervisor.restart();
       }),

@@ -62,7 +62,7 @@ function follow(partition: string, offset: number, { failure, seen: { trace } }:
   const deliveriesIn = (all: readonly Event[]) => all.filter((event) => event.type === 'delivery').filter(covers);
   const deliveries = deliveriesIn(events);
   if (deliveries[0] === undefined) return { partition, offset, isCommitted: false, fate: 'missed', text: 'never delivered.' } as const;
-  const { groups } = deliveries[0];
+  const { groups } = deliveries.at(-1)!;
   const repeats = deliveries.length - Math.max(groups, deliveriesIn(baseline.trace.events).length);
   const commit = events.findIndex((event) => event.type === 'commit' && covers(event));
   const untilCommit = commit < 0 ? events : events.slice(0, commit);

@@ -329,7 +329,7 @@ test.each([
     reason: 'failed once',
   },
   { what: 'comes after the failure', result: () => ({ failure, ending: 'no-fault' as const }), reason: 'before the fault' },
-  { what: 'reaches the test as an error', result: () => ({ failure, ending: 'early' as const }), reason: 'failed during the fault' },
+  { what: 'reaches the test as an error', result: () => ({ failure, ending: 'early' as const }), reason: 'should repeat a failed call' },
   {
     what: 'sends a record to a dead-letter topic',
     result: () => ({ failure, ...seeing({ stored: new Map([['dead', ['order']]]) }) }),

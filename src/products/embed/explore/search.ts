@@ -195,7 +195,7 @@ function judge({ fault, baseline }: FaultTrial, result: RunResult, wording: Word
   // The service may have passed the error on to its caller, as an HTTP API should.
   if (failure.type === 'test' && ending === 'early')
     return notJudged(
-      `the test failed during the fault; if it calls the service, it should repeat a failed call${adviseWait(baseline, wording, result)}`,
+      `the test failed before explore had seen the service recover; if it calls the service, it should repeat a failed call${adviseWait(baseline, wording, result)}`,
     );
   // A later stage may take any time, such as the consumer of a retry topic.
   if (isAssertion(result) && result.behind.some((partition) => baseline.trace.stored.has(topicOf(partition))))
