@@ -125,7 +125,9 @@ class Checker {
     if (reader.kind === 'union') return yield* this.#findBranch(reader, writer, path);
     if (!kindsMatch(reader, writer)) return [this.#typeMismatch({ reader, writer, path })];
     const [read, written] = [meaningOf(reader, writer), meaningOf(writer, reader)];
-    if (read && written && read !== written) return [this.#changedMeaning({ reader: read, writer: written, path })];
+    // Fixed types that cannot be read at all get the rule of Apache Avro.
+    const isReadable = reader.kind !== 'fixed' || writer.kind !== 'fixed' || (reader.size === writer.size && namesMatch(reader, writer));
+    if (isReadable && read && written && read !== written) return [this.#changedMeaning({ reader: read, writer: written, path })];
     if ('items' in reader && 'items' in writer) return yield { reader: reader.items, writer: writer.items, path };
     if (!isNamed(reader) || !isNamed(writer)) return compatible;
 

@@ -162,6 +162,12 @@ describe('compatibility', () => {
     expect(compare(reader, writer).map(({ rule }) => rule)).toEqual(['LOGICAL_TYPE_CHANGED']);
   });
 
+  test('another meaning does not hide that a fixed type has another size', () => {
+    const [reader, writer] = [fixed('F', 8, { logicalType: 'decimal', precision: 9 }), fixed('F', 16, { logicalType: 'uuid' })];
+
+    expect(compare(reader, writer).map(({ rule }) => rule)).toEqual(['FIXED_SIZE_MISMATCH']);
+  });
+
   test('a changed scale in a referenced schema names the field and both scales', () => {
     const order = (scale: number) => avro(record('Order', { price: 'Price' }), [record('Price', { amount: decimal(10, scale) })]);
 
