@@ -390,6 +390,18 @@ test.each([
   expect(await exploring.then(({ summary }) => summary).catch(({ message }) => message)).toMatch(result);
 });
 
+test('a group that never commits is not taken for a dead consumer', async () => {
+  await using cluster = await startCluster({ topics });
+  const caching = async (run: ExploreRun) => {
+    const cache = run.database(new Set<string>());
+    const remember = async (order: string) => cache.add(order);
+    await run.start(() => startLoop(cluster, 'prices', 'orders', () => {}, false));
+    await relayTest(cluster, () => startRelay(cluster, (order) => remember(order).catch(() => {})))(run);
+  };
+
+  expect((await cluster.explore(caching, { fault: 'database-outage:orders#1' })).survived).toHaveLength(1);
+});
+
 test('a service that retries only after 20 s is neither blamed nor restarted', async () => {
   await using cluster = await startCluster({ topics });
   const saving = async (run: ExploreRun) => {

@@ -33,6 +33,8 @@ export interface Observation {
   readonly contents: ReadonlyMap<string, readonly ReadRecord[]>;
   /** The groups that have ended together with the services. */
   readonly groups: readonly string[];
+  /** The groups without lag after the services have stopped. Only their lag can show a fault. */
+  readonly committing: readonly string[];
   /** The output topics that a consumer reads which may belong to the test. */
   readonly readByTest: readonly string[];
   /** The number of calls to the database after the test had ended. */

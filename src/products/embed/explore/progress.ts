@@ -194,9 +194,10 @@ export class Progress {
     this.#story.fail('stopped', new Error(`The service has not consumed again within ${Math.round(this.returnMs / 1000)} s.`));
   }
 
-  /** Whether a group has not committed all its records. Groups without records do not matter. */
-  async hasLag(): Promise<boolean> {
-    const lags = await Promise.all(this.#findBusyGroups().map((group) => explainLag(this.#cluster, group, 0n, undefined).catch(String)));
+  /** Whether a group has not committed all its records. Groups without records do not matter. @param among default: all */
+  async hasLag(among?: readonly string[]): Promise<boolean> {
+    const groups = this.#findBusyGroups().filter((group) => among?.includes(group) ?? true);
+    const lags = await Promise.all(groups.map((group) => explainLag(this.#cluster, group, 0n, undefined).catch(String)));
     return lags.some((lag) => lag !== undefined);
   }
 

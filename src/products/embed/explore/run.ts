@@ -45,6 +45,8 @@ export interface RunParts extends ResetParts {
   readonly identify?: Identify | undefined;
 }
 
+type Owners = Pick<Observation, 'groups' | 'committing' | 'readByTest'>;
+
 /** One run of a test. Connects the test's calls and the requests of its services with one fault. */
 export class Run implements Stage, RunControl {
   readonly cluster: DirectCluster;
@@ -216,9 +218,7 @@ export class Run implements Stage, RunControl {
   }
 
   /** Describes the run, while its services are still running. @param endedAt when the test ended */
-  async #observe(
-    endedAt: number,
-  ): Promise<Omit<Observation, 'contents' | 'compactedTopics' | 'lateCalls' | 'groups' | 'readByTest' | 'silentMs'>> {
+  async #observe(endedAt: number): Promise<Omit<Observation, 'contents' | 'compactedTopics' | 'lateCalls' | keyof Owners | 'silentMs'>> {
     const { database, progress, supervisor, trace } = this;
     const { canBeKilled, hosts } = supervisor.services;
     const upAt = Math.min(trace.upAt ?? this.#startedAt, endedAt);
@@ -244,7 +244,7 @@ export class Run implements Stage, RunControl {
   }
 
   /** Tells the services' consumers from the test's: they end with the services. @param consuming the groups before that stop */
-  async #findOwners(consuming: readonly string[]): Promise<Pick<Observation, 'groups' | 'readByTest'>> {
+  async #findOwners(consuming: readonly string[]): Promise<Owners> {
     const { supervisor, trace } = this;
     // A service that was started outside the test does not end.
     const left = supervisor.isEmpty && this.#parts.inputTopics.length === 0 ? [] : await this.#findConsuming();
@@ -254,7 +254,9 @@ export class Run implements Stage, RunControl {
       return readers.length > 0 && readers.every(([group]) => groups.includes(group) && !trace.testGroups.has(group));
     };
     const fetched = new Set(trace.positions.keys().map(topicOf));
-    return { groups, readByTest: [...trace.stored.keys()].filter((topic) => fetched.has(topic) && !isOnlyOfServices(topic)) };
+    const lags = await Promise.all(groups.map((group) => this.progress.hasLag([group])));
+    const committing = groups.filter((_, index) => !lags[index]);
+    return { groups, committing, readByTest: [...trace.stored.keys()].filter((topic) => fetched.has(topic) && !isOnlyOfServices(topic)) };
   }
 
   async #findUnfiltered(): Promise<string | undefined> {

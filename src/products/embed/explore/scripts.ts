@@ -145,7 +145,7 @@ async function untilRecovered(stage: Stage, hasRecovered: () => boolean | Promis
   if (await progress.until(hasRecovered, maxMs)) return;
   await untilBackoffsEnd(stage);
   if (supervisor.restarts > restarts || supervisor.isRestarting || story.failure !== undefined || (await hasRecovered())) return;
-  const isDead = !supervisor.services.hosts.has('thread') && baseline.trace.committedAt > 0 && (await progress.hasLag());
+  const isDead = !supervisor.services.hosts.has('thread') && (await progress.hasLag(baseline.committing));
   if (!isDead) return supervisor.help('stop');
   const seconds = Math.round((trace.now - startedAt) / 1000);
   story.fail('stopped', new Error(`After ${seconds} s, the service still has uncommitted records, and explore has seen no crash.`));
@@ -186,7 +186,7 @@ export async function playOutage(stage: Stage, beginWork: () => unknown, when = 
 
 /** Gives a service the time for slow retries. A quick run does not wait. */
 async function untilBackoffsEnd({ baseline, progress }: Stage): Promise<void> {
-  if (!progress.isQuick && baseline.trace.committedAt > 0) await progress.until(async () => !(await progress.hasLag()), graceMs);
+  if (!progress.isQuick) await progress.until(async () => !(await progress.hasLag(baseline.committing)), graceMs);
 }
 
 /** Replaces a topic with an empty one. A reset would keep added partitions, if a client still uses the topic. */

@@ -49,6 +49,7 @@ const seen: Observation = {
   },
   contents: new Map(),
   groups: ['billing'],
+  committing: ['billing'],
   readByTest: [],
   lateCalls: 0,
   writtenBefore: new Map(),
