@@ -10,7 +10,7 @@ import { javaScriptWording } from './wording.ts';
 
 const order = { topic: 'orders', partition: 'orders-0', record: { partition: 0, key: null, value: '{"id":1}', timestamp: 0 } };
 
-const write = { topic: 'invoices', partitions: [0], before: 0, contents: ['invoice'], isAtStart: false };
+const write = { topic: 'invoices', partitions: ['invoices-0'], before: 0, contents: ['invoice'], isAtStart: false };
 
 /** `d0-2` delivers offsets 0 and 1, `c0-1` commits offset 0, `s` is a step, and `r` a restart. The fault hits offset 0 (`h`), a call (`x`) or a write (`w`), and interrupts (`i`). */
 function eventsOf(text: string): Event[] {

@@ -24,7 +24,7 @@ export interface Delivery {
 /** Records for one topic in a Produce request. */
 export interface Write {
   readonly topic: string;
-  readonly partitions: readonly number[];
+  readonly partitions: readonly string[];
   /** How many records the services had sent to this topic before this request. */
   readonly before: number;
   /** The key and value of each record. */
@@ -151,7 +151,7 @@ export class Trace {
   }
 
   /** Notes that the fault hits a record. @param offset default: that of the next input record */
-  noteHit(partition: string, offset = this.sent.get(partition) ?? 0): void {
+  noteHit(partition: string, offset = this.#findEnd(partition)): void {
     this.events.push({ type: 'hit', records: [{ partition, from: offset, until: offset + 1 }] });
   }
 
@@ -232,7 +232,7 @@ export class Trace {
       const topic = this.topicOf(data);
       const previous = this.writes.findLast((write) => write.topic === topic);
       const contents = data.partitionData.flatMap(({ records }) => contentsOf(records));
-      const partitions = data.partitionData.map(({ index }) => index);
+      const partitions = data.partitionData.map(({ index }) => nameOf({ topic, partition: index }));
       return { topic, partitions, before: previous === undefined ? 0 : previous.before + previous.contents.length, contents, isAtStart };
     });
     if (this.deliveries.length > 0) this.reactionMs = Math.max(this.reactionMs, this.now - this.activeAt);
@@ -262,14 +262,7 @@ export class Trace {
 
   noteWritten({ topic, partitions, contents }: Write, error: string | undefined): void {
     if (error === undefined) getOrInsert(this.stored, topic, () => []).push(...contents);
-    for (const partition of error === undefined ? partitions : []) {
-      try {
-        const { logEndOffset, logStartOffset } = leaderOf(this.#cluster, topic, partition).log;
-        this.#ends.set(nameOf({ topic, partition }), Number(logEndOffset - logStartOffset));
-      } catch {
-        // With acks=0, a write to a partition without a leader has no error.
-      }
-    }
+    for (const partition of error === undefined ? partitions : []) this.#ends.set(partition, this.#findEnd(partition));
     this.activeAt = this.now;
     this.#story.tell(`the service writes ${pluralize(contents.length, 'record')} to ${topic}${error ? `: ${error}` : ''}`);
   }
@@ -327,6 +320,16 @@ export class Trace {
   /** The offset that all these groups have committed. */
   #findCommitted(partition: string, readers = this.#readersOf(partition), offsets = this.#committedOffsets): number {
     return readers.length === 0 ? 0 : Math.min(...readers.map((group) => offsets.get(`${partition} ${group}`) ?? 0));
+  }
+
+  /** The offset of a partition's next record. 0 without a leader, which a write with acks=0 does not show. */
+  #findEnd(partition: string): number {
+    try {
+      const { log } = leaderOf(this.#cluster, topicOf(partition), Number(partition.split('-').at(-1)));
+      return Number(log.logEndOffset - log.logStartOffset);
+    } catch {
+      return 0;
+    }
   }
 
   #readersOf(partition: string): string[] {
