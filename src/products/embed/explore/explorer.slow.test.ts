@@ -370,7 +370,10 @@ async function startLoop({ brokers }: KafkaCluster, groupId: string, topic: stri
 }
 
 test.each([
-  { exits: false, result: /^The test passes without faults, but fails if the database .*has seen no crash.*must also end the process/s },
+  {
+    exits: false,
+    result: /^The test passes without faults, but fails if the database .*once, and not committed.*must also end the process/s,
+  },
   { exits: true, result: /^The test passed .*orders#1, .*only after explore had restarted the service, which had crashed/s },
 ])('if an outage ends the loop of a consumer, the report says so (its process exits: $exits)', async ({ exits, result }) => {
   await using cluster = await startCluster({ topics });

@@ -20,13 +20,17 @@ export interface History {
 
 /** This many further deliveries mean that the service keeps failing on a record. */
 const manyRepeats = 3;
+/** Of a larger batch, only the first and the last record are followed. */
+const maxRecords = 100;
 
 export function findHistory(result: RunResult, baseline: Observation): History {
   const { events } = result.seen.trace;
   const hit = events.findLast((event) => event.type === 'hit');
   const candidates = hit === undefined ? [] : (hit.records ?? findInWork(events, events.indexOf(hit), baseline));
   const records = candidates.flatMap(({ partition, from, until }) =>
-    Array.from({ length: until - from }, (_, index) => follow(partition, from + index, result, baseline)),
+    (until - from > maxRecords ? [from, until - 1] : Array.from({ length: until - from }, (_, index) => from + index)).map((offset) =>
+      follow(partition, offset, result, baseline),
+    ),
   );
   const sentences = Array.from(Map.groupBy(records, ({ partition, text }) => partition + text).values(), ([first, ...others]) => {
     const subject = others.length === 0 ? `offset ${first!.offset} was` : `offsets ${first!.offset} to ${others.at(-1)!.offset} were`;
@@ -47,7 +51,10 @@ function findInWork(events: readonly Event[], hit: number, { trace }: Observatio
   return [...new Set(events.slice(0, hit).flatMap((event) => (event.type === 'delivery' ? event.partition : [])))].map((partition) => {
     const isOwn = (event: Event): event is Event & Delivery => 'partition' in event && event.partition === partition;
     const reached = (type: Event['type'], end: number) =>
-      Math.max(0, ...events.map((event, index) => (index < end && event.type === type && isOwn(event) ? event.until : 0)));
+      events
+        .slice(0, Math.max(0, end))
+        .filter(isOwn)
+        .findLast((event) => event.type === type)?.until ?? 0;
     const from = reached('commit', commitsLast ? hit : indexBefore('step', indexBefore('commit', hit)));
     const until = reached(commitsFirst ? 'commit' : 'delivery', hit);
     // A running service goes back to the record on which it has failed.
@@ -74,7 +81,9 @@ function follow(partition: string, offset: number, { failure, seen: { trace } }:
   const usual: Fate = isAbandoned ? 'abandoned' : repeats > 0 ? 'repeated' : 'once';
   const times = `${['once', 'twice'][deliveries.length - 1] ?? `${deliveries.length} times`}${groups > 1 ? ` to ${groups} groups` : ''}`;
   const end =
-    commit < 0 ? 'not committed' : `committed${isEarly ? ' before the fault was over' : isAbandoned ? ' without another attempt' : ''}`;
+    commit < 0
+      ? `not committed${groups > 1 ? ' by each' : ''}`
+      : `committed${isEarly ? ' before the fault was over' : isAbandoned ? ' without another attempt' : ''}`;
   const steps = untilCommit.slice(events.indexOf(deliveries[0])).filter((event) => event.type === 'step');
   const work = [...Map.groupBy(steps, ({ text }) => text)].map(([text, { length }]) => pluralize(length, text)).join(' and ');
   const text = `delivered ${times}, and ${end}.${work && ` Meanwhile, the service sent ${work}, for this or other records.`}`;

@@ -206,8 +206,7 @@ export class Progress {
   }
 
   /** Counts the consuming groups that own a partition from which the services get records without faults. */
-  async countReaders(): Promise<number> {
-    const { positions } = this.#baseline?.trace ?? this.#trace;
+  async countReaders({ positions } = this.#baseline?.trace ?? this.#trace): Promise<number> {
     const reads = ({ members }: DescribedGroup) =>
       members.some(({ partitions }) => partitions?.some((each) => positions.has(nameOf(each))));
     return (await this.findConsumingGroups()).filter(reads).length;

@@ -80,7 +80,9 @@ export class Run implements Stage, RunControl {
     this.database.onCall = (access, connection) => {
       if (this.supervisor.isBurying) return 'close';
       const step = this.supervisor.services.isStarting || this.#hasEnded ? undefined : this.trace.noteStep(access, connection);
-      return step && this.#activeHooks.step?.(step);
+      const held = step && this.#activeHooks.step?.(step);
+      if (this.database.isDown()) this.story.tell('a call to the database fails');
+      return held;
     };
   }
 
@@ -231,7 +233,7 @@ export class Run implements Stage, RunControl {
       trace,
       services: supervisor.isEmpty ? 'none' : canBeKilled ? 'killable' : hosts.has('listeners') ? 'listeners' : 'stoppable',
       database: database.usedAt > this.#startedAt ? 'used' : database.isKnown ? 'unused' : 'unknown',
-      readers: await progress.countReaders(),
+      readers: await progress.countReaders(trace),
       commitsPromptly,
       startMs: upAt - this.#startedAt,
       workMs: Math.max(0, endedAt - upAt - progress.pausedMs),

@@ -136,19 +136,16 @@ export async function untilRetried(stage: Stage): Promise<void> {
 }
 
 /**
- * Waits until the services show that they have recovered. A consumer that has stopped in a living process fails the run, because nothing
- * restarts it in production. Without that evidence, the explorer restarts the services, and says so.
+ * Waits until the services show that they have recovered. Otherwise, restarts them and says so. But a consumer that is behind in a living
+ * process gets no help, as in production. The test then decides.
  */
 async function untilRecovered(stage: Stage, hasRecovered: () => boolean | Promise<boolean>, maxMs: number): Promise<void> {
-  const { baseline, progress, story, supervisor, trace } = stage;
-  const [startedAt, restarts] = [trace.now, supervisor.restarts];
+  const { baseline, progress, story, supervisor } = stage;
+  const { restarts } = supervisor;
   if (await progress.until(hasRecovered, maxMs)) return;
   await untilBackoffsEnd(stage);
   if (supervisor.restarts > restarts || supervisor.isRestarting || story.failure !== undefined || (await hasRecovered())) return;
-  const isDead = !supervisor.services.hosts.has('thread') && (await progress.hasLag(baseline.committing));
-  if (!isDead) return supervisor.help('stop');
-  const seconds = Math.round((trace.now - startedAt) / 1000);
-  story.fail('stopped', new Error(`After ${seconds} s, the service still has uncommitted records, and explore has seen no crash.`));
+  if (supervisor.services.hosts.has('thread') || !(await progress.hasLag(baseline.committing))) await supervisor.help('stop');
 }
 
 /**

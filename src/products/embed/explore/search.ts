@@ -213,7 +213,7 @@ function judgePassed({ ending, behind, remarks }: RunResult, wait: string): Verd
     case 'recovered':
       return { type: 'passed', remarks };
     case 'no-fault':
-      return notJudged('it did not happen in this run; each run must write the same records to the same partitions');
+      return notJudged('it did not happen in this run');
     case 'behind':
       return notJudged(`the service was still at work when the test ended${behind.length > 0 ? wait : ''}`);
     case 'early':
