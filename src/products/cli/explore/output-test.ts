@@ -109,7 +109,7 @@ export class OutputTest {
     if (run.fault === undefined) throw new Error([...problems, differenceAdvice].join('\n'));
     if (isCertain) throw new Error(problems.join('\n'));
     const waited = formatDuration((this.#clock.monotonic() - startedAt) / 1000);
-    throw new TimeoutError([...problems, `That is the state after ${waited}. If the service needs longer, raise --timeout.`].join('\n'));
+    throw new TimeoutError([...problems, `That is the state after ${waited}. --timeout sets the longest wait.`].join('\n'));
   }
 
   #timeoutMs({ database }: Run): number {
