@@ -30,7 +30,7 @@ describe('a correct service', () => {
       `The service passed with ${progress.length} faults, judged only by the records of invoices:\n  restart:orders#1\n`,
     );
     expect(result.stdout).toContain('No database was compared');
-    expect(result.stdout).toContain('  crash:invoices#1\n');
+    expect(result.stdout).toContain('  crash:invoices#1, but explore skipped the session timeout\n');
     expect(result.stdout).toContain('\nNot tried: restart:orders#2, duplicate, ');
   });
 
@@ -112,7 +112,9 @@ describe('a correct service', () => {
       flags: ['--skip=redelivery,duplicate,session-expiry'],
     });
 
-    expect(stdout).toMatch(/^The service passes without faults, but fails if a write fails:.*invoices lacks: "ann: invoice for tea"\n/s);
+    expect(stdout).toMatch(
+      /^The service passes without faults, but fails if a write fails, and the service is restarted:.*invoices lacks: "ann: invoice for tea"\n/s,
+    );
   });
 
   test('events with Avro are compared field by field', async () => {
@@ -201,7 +203,7 @@ describe('a faulty service', () => {
   test('a service fails if one of its retries reorders the records of a key', async () => {
     const { code, stdout } = await explore(relay('overtakes'), { flags: ['--fault=retriable-error:invoices#1'] });
 
-    expect(stdout).toContain('invoices has another order: "ann: invoice for rice", "ann: invoice for tea"\nThe retry of a write');
+    expect(stdout).toMatch(/invoices has another order: "ann: invoice for rice", "ann: invoice for tea"\n.*\nA retry can overtake/);
     expect(code).toBe(1);
   });
 
