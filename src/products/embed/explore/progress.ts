@@ -5,7 +5,6 @@ import { explainLag, findObstacle } from '../group-progress.ts';
 import { describeAllGroups } from '../groups.ts';
 import type { ResetParts } from '../reset.ts';
 import type { Observation } from './observation.ts';
-import type { Trial } from './run.ts';
 import type { Story } from './story.ts';
 import * as times from './times.ts';
 import { type Trace, topicOf } from './trace.ts';
@@ -34,7 +33,12 @@ export class Progress {
    */
   readonly #at: Record<'started' | 'changed' | 'polled' | 'waited', number>;
 
-  constructor(parts: ResetParts, trace: Trace, story: Story, { baseline, fault, isQuick }: Pick<Trial, 'baseline' | 'fault' | 'isQuick'>) {
+  constructor(
+    parts: ResetParts,
+    trace: Trace,
+    story: Story,
+    { baseline, fault, isQuick }: { baseline?: Observation | undefined; fault?: unknown; isQuick?: boolean },
+  ) {
     this.#parts = parts;
     this.#cluster = parts.direct;
     this.#trace = trace;

@@ -4,7 +4,6 @@ import { OptionError } from '../option-error.ts';
 import type { ResetParts } from '../reset.ts';
 import type { Progress } from './progress.ts';
 import { type End, Services, type Start } from './services.ts';
-import type { Stage } from './stage.ts';
 import { firstLineOf, type Story } from './story.ts';
 import { quietMs } from './times.ts';
 import type { Trace } from './trace.ts';
@@ -33,7 +32,7 @@ export class Supervisor {
   #restarting: Promise<void> | undefined;
   #isEnding = false;
 
-  constructor(parts: ResetParts, { story, progress, trace }: Pick<Stage, 'story' | 'progress' | 'trace'>, hasFault: boolean) {
+  constructor(parts: ResetParts, { story, progress, trace }: { story: Story; progress: Progress; trace: Trace }, hasFault: boolean) {
     this.#parts = parts;
     this.#story = story;
     this.#progress = progress;
