@@ -176,7 +176,9 @@ def test_credits(kafka, complain):
 
     result.assert_outcomes(passed=1, failed=2)
     for name in ["error", "print"]:
-        assert f"The last lines of output that look like errors:\n  {name}: cannot save: no route\n" in result.stdout.str()
+        assert (
+            f"The last lines of output that look like errors:\n  {name}: cannot save: no route\n" in result.stdout.str()
+        )
 
 
 def test_a_process_can_be_killed_and_a_test_without_faults_fails(pytester: pytest.Pytester) -> None:

@@ -66,7 +66,9 @@ class Services:
         except BaseException as error:
             explorer.call("finishAction", instance=instance, error=describe_error(error))
             raise
-        explorer.call("finishAction", instance=instance, host="process" if isinstance(started, subprocess.Popen) else "thread")
+        explorer.call(
+            "finishAction", instance=instance, host="process" if isinstance(started, subprocess.Popen) else "thread"
+        )
 
     def _start(self, service: Service, instance: int) -> object:
         def note_exit(reason: str) -> None:
