@@ -43,7 +43,7 @@ export function findHistory(result: RunResult, baseline: Observation): History {
   return { text, fate: records.every(({ isCommitted }) => isCommitted) ? 'lost' : fate === 'once' ? undefined : history.fate };
 }
 
-/** Returns the records for which a handler may have taken the step at `hit`. Some services commit a record before they handle it. */
+/** Returns the records that may have been in processing when the fault hit. Some services commit an offset before they process it. */
 function findInWork(events: readonly Event[], hit: number, { trace }: Observation): Delivery[] {
   const order = trace.events.flatMap(({ type }) => (type === 'step' || type === 'commit' ? type : []));
   const [commitsFirst, commitsLast] = [order[0] === 'commit' && order.at(-1) === 'step', order[0] === 'step' && order.at(-1) === 'commit'];
@@ -57,7 +57,7 @@ function findInWork(events: readonly Event[], hit: number, { trace }: Observatio
         .findLast((event) => event.type === type)?.until ?? 0;
     const from = reached('commit', commitsLast ? hit : indexBefore('step', indexBefore('commit', hit)));
     const until = reached(commitsFirst ? 'commit' : 'delivery', hit);
-    // A running service goes back to the record on which it has failed.
+    // Without a restart, a consumer seeks back to the record that has failed.
     const next = events.slice(hit).find((event) => event.type === 'start' || (event.type === 'delivery' && isOwn(event)));
     return { partition, from: next?.type === 'delivery' && next.from < until ? Math.max(from, next.from) : from, until };
   });

@@ -198,7 +198,10 @@ export class Progress {
     this.#story.fail('stopped', new Error(`The service has not consumed again within ${Math.round(this.returnMs / 1000)} s.`));
   }
 
-  /** Whether a group has not committed all its records. Groups without records do not matter. @param among default: all */
+  /**
+   * Whether a group has uncommitted records.
+   * @param among the ids of the groups to check. Default: all groups of the services
+   */
   async hasLag(among?: readonly string[]): Promise<boolean> {
     const groups = this.#findBusyGroups().filter((group) => among?.includes(group) ?? true);
     const lags = await Promise.all(groups.map((group) => explainLag(this.#cluster, group, 0n, undefined).catch(String)));
