@@ -1,16 +1,5 @@
-import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { endOfString, hasTooManyEscapes, hasTooManyValues, splitArray } from './json-source.ts';
-
-test('splitArray finds each element of an array, with any white space', () => {
-  fc.assert(
-    fc.property(fc.array(fc.jsonValue(), { minLength: 1 }), fc.constantFrom('', ' ', '\r\n\t'), (elements, space) => {
-      const text = JSON.stringify(elements, null, space);
-
-      expect(Array.from(splitArray(text, 0), (element) => JSON.parse(element))).toEqual(JSON.parse(text));
-    }),
-  );
-});
+import { endOfString, hasTooManyEscapes, hasTooManyValues } from './json-source.ts';
 
 test('endOfString skips millions of escapes, and stops at the end of an incomplete string', () => {
   const quoted = JSON.stringify('"\\'.repeat(4_000_000));

@@ -1,5 +1,7 @@
 import { shortText } from '#util/short-text.ts';
-import { hasTooManyEscapes, hasTooManyValues, isNestedDeeper, MemberSources, skipSpace, splitArray } from './json-source.ts';
+import { hasTooManyEscapes, hasTooManyValues, isNestedDeeper, skipSpace } from './json-source.ts';
+import { parseString } from './json-syntax.ts';
+import { type RecordSources, splitRecord, splitRecords } from './record-sources.ts';
 import { isInSeconds, parseDatetime } from './time.ts';
 
 /**
@@ -98,12 +100,10 @@ const [lineFeed, carriageReturn, space] = [0x0a, 0x0d, 0x20];
 /** `parseRecords` parses its input in chunks of about this many characters. */
 const stepLength = 64 * 1024;
 
-/** Fields of a record in JSON. Records that were read over HTTP also have the field `cursor`, which is ignored. */
-const recordFields: ReadonlySet<string> = new Set(['topic', 'partition', 'offset', 'timestamp', 'key', 'value', 'headers', 'cursor']);
-/** Additional fields of records that have a schema. `keyError` and `valueError` are ignored in the input. */
-const schemaFields: ReadonlySet<string> = new Set(['keySchema', 'valueSchema', 'keyError', 'valueError']);
-const sourceFields = ['key', 'value'] as const;
-type Sources = { [Name in 'key' | 'value']?: string | undefined };
+/** Matches each object that may be `{"base64":...}`. A name can be written with escapes. */
+const mayBeBase64Form = /^\{\s*"(?:base64"|[^"\\]*\\)/;
+/** Stands for a key or value whose source text is all that is needed. */
+const unparsed = Symbol('unparsed');
 
 /** The JSON form of records, in the HTTP API, the command line and the console's files. */
 export class RecordJson<Bytes extends Uint8Array> {
@@ -183,8 +183,7 @@ export class RecordJson<Bytes extends Uint8Array> {
    * @throws SyntaxError, RecordJsonError
    */
   parseRecord(text: string, parts?: GivenParts): JsonRecord<Bytes> {
-    const json: unknown = JSON.parse(text);
-    return this.#toRecord(json, readSources(text, [json])(), parts);
+    return this.#toRecord(splitRecord(text), parts);
   }
 
   /**
@@ -192,50 +191,46 @@ export class RecordJson<Bytes extends Uint8Array> {
    * @throws SyntaxError, RecordJsonError
    */
   *parseRecords(text: string, parts?: GivenParts): Generator<JsonRecord<Bytes>[], void, undefined> {
-    if (!isJsonArray(text)) yield [this.parseRecord(text, parts)];
-    else if (text.length <= stepLength) yield this.#parseArray(text, 0, parts);
-    else {
-      let count = 0;
-      for (const part of splitArray(text, stepLength)) {
-        const records = this.#parseArray(`[${part}]`, count, parts);
-        count += records.length;
-        yield records;
-      }
+    if (!isJsonArray(text)) {
+      yield [this.parseRecord(text, parts)];
+      return;
     }
+    let index = 0;
+    for (const group of splitRecords(text, stepLength))
+      yield group.map((sources) => {
+        try {
+          const record = this.#toRecord(sources, parts);
+          index++;
+          return record;
+        } catch (error) {
+          throw error instanceof RecordJsonError ? new RecordJsonError(error.message, index) : error;
+        }
+      });
   }
 
-  /** @param firstIndex position of the first record, for errors */
-  #parseArray(text: string, firstIndex: number, parts: GivenParts | undefined): JsonRecord<Bytes>[] {
-    const elements = JSON.parse(text) as unknown[];
-    const nextSources = readSources(text, elements);
-    return elements.map((json, index) => {
-      try {
-        return this.#toRecord(json, nextSources(), parts);
-      } catch (error) {
-        throw error instanceof RecordJsonError ? new RecordJsonError(error.message, firstIndex + index) : error;
-      }
-    });
-  }
-
-  #toRecord(json: unknown, sources: Sources, parts: GivenParts | undefined): JsonRecord<Bytes> {
-    if (typeof json !== 'object' || json === null || Array.isArray(json)) throw new RecordJsonError('a record must be a JSON object');
-    const { topic, partition, offset, timestamp, key, value, headers, keySchema, valueSchema } = json as Record<string, unknown>;
-    for (const name in json)
-      if (!recordFields.has(name) && !schemaFields.has(name)) throw unknownFieldError(name, json as Record<string, unknown>);
-    if (value === undefined) throw new RecordJsonError('"value" is missing (use null for a tombstone)');
+  #toRecord(sources: RecordSources, parts: GivenParts | undefined): JsonRecord<Bytes> {
+    if (!sources.isObject) throw new RecordJsonError('a record must be a JSON object');
+    if (sources.unknown !== undefined) throw unknownFieldError(sources.unknown, sources.value !== undefined);
+    if (sources.value === undefined) throw new RecordJsonError('"value" is missing (use null for a tombstone)');
+    const topic = parseField(sources.topic);
+    const partition = parseField(sources.partition);
+    const offset = parseField(sources.offset);
+    const timestamp = parseField(sources.timestamp);
+    const key = parsePart(sources.key ?? 'null');
+    const value = parsePart(sources.value);
     if (topic !== undefined && typeof topic !== 'string') throw new RecordJsonError('"topic" is not a string');
     if (partition !== undefined && !(Number.isInteger(partition) && (partition as number) >= 0))
       throw new RecordJsonError(`"partition" must be a non-negative integer, not ${describeJson(partition)}`);
-    const givenKey = toGivenJson('key', key, sources.key, keySchema, parts);
-    const givenValue = toGivenJson('value', value, sources.value, valueSchema, parts);
+    const givenKey = toGivenJson('key', key, sources.key, sources.keySchema, parts);
+    const givenValue = toGivenJson('value', value, sources.value, sources.valueSchema, parts);
     return {
       topic,
       partition: partition as number | undefined,
       sourceOffset: offset === undefined ? undefined : BigInt(parseIntegerField('offset', offset)),
       timestamp: timestamp === undefined || timestamp === null ? undefined : parseRecordTime(timestamp, offset !== undefined),
-      key: givenKey !== undefined && typeof key !== 'string' ? this.#codec.encodeText(givenKey.text) : this.#parseKey(key ?? null),
+      key: givenKey !== undefined && typeof key !== 'string' ? this.#codec.encodeText(givenKey.text) : this.#parseKey(key),
       value: givenValue !== undefined && typeof value !== 'string' ? givenValue.text : this.#parseValue(value, sources.value),
-      headers: this.#parseHeaders(headers),
+      headers: this.#parseHeaders(parseField(sources.headers)),
       json: givenKey === undefined && givenValue === undefined ? undefined : { key: givenKey, value: givenValue },
     };
   }
@@ -245,9 +240,9 @@ export class RecordJson<Bytes extends Uint8Array> {
     return typeof parsed === 'string' ? this.#codec.encodeText(parsed) : parsed;
   }
 
-  #parseValue(value: unknown, source: string | undefined): Bytes | string | null {
+  #parseValue(value: unknown, source: string): Bytes | string | null {
     if (value === null || typeof value === 'string' || isBase64Form(value)) return this.#parseBytes('value', value);
-    return source ?? String(value);
+    return source;
   }
 
   #parseBytes(name: string, value: unknown): Bytes | string | null {
@@ -296,19 +291,18 @@ function schemaAsJson(name: string, part: DecodedPart | undefined): string {
   return 'json' in part ? `,"${name}Schema":${JSON.stringify(part.schema)}` : `,"${name}Error":${JSON.stringify(part.error)}`;
 }
 
-/**
- * Returns a function that finds the original JSON text of the next record's key and value. The search is needed only for numbers, objects
- * and arrays, because `JSON.parse` may change those.
- */
-function readSources(text: string, records: readonly unknown[]): () => Sources {
-  const [keys, values] = sourceFields.map((name) =>
-    records.some((record) => needsSource((record as Record<string, unknown> | null)?.[name])) ? new MemberSources(text, name) : undefined,
-  );
-  return () => ({ key: keys?.next(), value: values?.next() });
+/** Parses a field other than the key and the value. */
+function parseField(source: string | undefined): unknown {
+  if (source === undefined) return undefined;
+  const first = source[0]!;
+  return first >= '0' && first <= '9' ? Number(source) : JSON.parse(source);
 }
 
-function needsSource(value: unknown): boolean {
-  return typeof value === 'number' || (typeof value === 'object' && value !== null);
+/** Parses a key or value only if it is a string, null or maybe `{"base64":...}`. All other JSON is written as its source text. */
+function parsePart(source: string): unknown {
+  if (source[0] === '"') return parseString(source);
+  if (source === 'null') return null;
+  return mayBeBase64Form.test(source) ? JSON.parse(source) : unparsed;
 }
 
 /**
@@ -319,17 +313,16 @@ function toGivenJson(
   name: 'key' | 'value',
   value: unknown,
   source: string | undefined,
-  schema: unknown,
+  schema: string | undefined,
   parts: GivenParts | undefined,
 ): GivenJson | undefined {
-  if (value === undefined) return undefined;
-  if (schema === undefined)
-    return parts?.[name] && value !== null && !isBase64Form(value) ? { text: source ?? JSON.stringify(value) } : undefined;
+  if (source === undefined) return undefined;
+  if (schema === undefined) return parts?.[name] && value !== null && !isBase64Form(value) ? { text: source } : undefined;
   if (parts === undefined)
     throw new RecordJsonError(
       `the ${name} was decoded with a schema, but only bytes can be written here. Export the records without decoding`,
     );
-  return { text: source ?? JSON.stringify(value), schema: parseSchemaName(`${name}Schema`, schema) };
+  return { text: source, schema: parseSchemaName(`${name}Schema`, JSON.parse(schema)) };
 }
 
 function parseSchemaName(name: string, json: unknown): SchemaName {
@@ -341,10 +334,10 @@ function parseSchemaName(name: string, json: unknown): SchemaName {
   return { id, guid, message } as SchemaName;
 }
 
-function unknownFieldError(name: string, record: Readonly<Record<string, unknown>>): RecordJsonError {
+function unknownFieldError({ name, source }: { name: string; source: string }, hasValue: boolean): RecordJsonError {
   const field = `unknown field "${shortText(name, 100)}"`;
-  if (record['value'] !== undefined) return new RecordJsonError(`${field}. Use ${[...recordFields].slice(0, -1).join(', ')}`);
-  const example = Array.isArray(record[name])
+  if (hasValue) return new RecordJsonError(`${field}. Use topic, partition, offset, timestamp, key, value, headers`);
+  const example = isJsonArray(source)
     ? 'Send several records as an array: [{"value":"a"},{"value":"b"}]'
     : 'A record looks like {"key":"a","value":"b"}';
   return new RecordJsonError(`"value" is missing, and there is an ${field}. ${example}`);

@@ -3,10 +3,10 @@ import type { KnownTopic } from '#client';
 import { decodeLines, LineSplitter, type ParsedRecord, recordJson, type WriteSeries } from '#client';
 import { ignoreError, type Timer } from '#platform';
 import { type GivenParts, InvalidTextError, RecordJsonError } from '#text';
-import { finishSteps, type Task } from '#util';
+import type { Task } from '#util';
 import { HttpProblem, toHttpProblem } from '../errors/problem.ts';
 import { memoryUsedUpError } from '../request/body-memory.ts';
-import { measureJson } from '../request/json-size.ts';
+import { checkJsonLimits } from '../request/json-size.ts';
 import { endStreamedBody, startStreamedBody } from '../request/streamed-bodies.ts';
 import type { RouteContext } from '../route/context.ts';
 import type { RequestEncoder } from './encode-records.ts';
@@ -24,6 +24,8 @@ const lineTimeoutMs = 60_000;
 const discardMs = 5_000;
 /** Copies of a record in memory while it is written: as bytes, as text and in a record batch. */
 const copiesOfRecord = 3;
+/** Approximate memory of a parsed record, and of each of its headers, without their bytes. */
+const objectBytes = 256;
 
 export interface RecordUploadOptions {
   readonly topic: KnownTopic;
@@ -207,8 +209,9 @@ export class RecordUpload {
       const { parts } = encoder;
       for (const line of decodeLines(lines)) {
         if (line.trim() !== '') {
-          parsedBytes += finishSteps(measureJson(line, {})).parsedBytes;
+          checkJsonLimits(line);
           const record = parseLine(line, parts);
+          parsedBytes += objectBytes * (1 + (record.headers?.length ?? 0));
           if (record.timestamp !== undefined) yield* encoder.checkTimestamp(record, true);
           writes.add(record.json === undefined ? record : yield* encoder.encode(record, this.#recordCount));
           this.#recordCount++;

@@ -1,11 +1,13 @@
 import { endOfString, skipMatch } from '#text';
-import { maxHashedLength, type Steps } from '#util';
+import { finishSteps, maxHashedLength, type Steps } from '#util';
 import { HttpProblem, invalidRequestError } from '../errors/problem.ts';
 
 /** Maximum memory that one call of JSON.parse may allocate, excluding the text of strings. This also limits the time of the call. */
 const maxParsedBytes = 12 * 1024 * 1024;
 /** Approximate memory of a parsed object or array, of a key, and of an entry in an object or array. */
 const [containerBytes, keyBytes, entryBytes] = [64, 96, 24];
+/** A text up to this length can have neither a key that is too long nor too many values. */
+const maxHarmlessLength = Math.min(maxHashedLength, maxParsedBytes / keyBytes);
 
 const [quote, comma, colon, openBracket, openBrace] = [0x22, 0x2c, 0x3a, 0x5b, 0x7b];
 const untilPunctuation = /[^",:{}[\]]*/y;
@@ -66,6 +68,11 @@ export function* measureJson(
     if (parsedBytes > byteLimit) throw tooLargeError('The JSON has too many values.');
   }
   return { parsedBytes, elementCount };
+}
+
+/** Checks the limits of {@link measureJson} for a caller that needs no estimate. @throws HttpProblem 400, 413 */
+export function checkJsonLimits(text: string): void {
+  if (text.length > maxHarmlessLength) finishSteps(measureJson(text, {}));
 }
 
 function tooLargeError(message: string): HttpProblem {
