@@ -5,7 +5,7 @@ import { nameOf, type TopicPartition } from '#client/metadata.ts';
 import { startOffsetsOf } from '#client/share/share-offsets.ts';
 import type { GroupSnapshot } from '#coordinators';
 import type { MetadataImage } from '#metadata';
-import { ignoreError } from '#platform';
+import { ignoreError, isLoopback } from '#platform';
 import type { PartitionFacts } from '#protocol/extensions/group-history.ts';
 import { getOrInsert, IdMap } from '#util';
 import { listCommittedOffsets } from '../../apis/groups/committed-offsets.ts';
@@ -140,7 +140,9 @@ async function readFetches(rows: readonly Row[], { image, readReport }: SampleSo
       const byPartition = Map.groupBy(all, ({ name }) => name);
       for (const row of led) {
         const { clientId, host } = (row.owner ?? row.previous?.owner)!;
-        const matching = (byPartition.get(nameOf(row)) ?? []).filter((each) => each.clientId === clientId && each.host === host);
+        const matching = (byPartition.get(nameOf(row)) ?? []).filter(
+          (each) => each.clientId === clientId && isSameMachine(each.host, host),
+        );
         found.set(
           row,
           matching.map(({ firstOffset, offset, limit, ageMs, idleMs }) => ({
@@ -155,4 +157,9 @@ async function readFetches(rows: readonly Row[], { image, readReport }: SampleSo
     }),
   );
   return found;
+}
+
+/** librdkafka tries the addresses of `localhost` in turns, so one consumer can have connections from both 127.0.0.1 and ::1. */
+function isSameMachine(a: string, b: string): boolean {
+  return a === b || (isLoopback(a) && isLoopback(b));
 }
