@@ -48,8 +48,14 @@ export function waitUpTo(clock: Clock, timeoutMs: number, event: Promise<unknown
 }
 
 /**
- * Returns the result of `work`, or undefined if `timeoutMs` passes first. A timeout does not cancel the work. @throws the error of `work`
+ * Returns the result of `work`, or undefined if `timeoutMs` passes or `signal` aborts first. That does not cancel the work.
+ * @throws the error of `work`
  */
-export function resultWithin<Result>(clock: Clock, timeoutMs: number, work: Promise<Result>): Promise<Result | undefined> {
-  return Promise.race([work, waitUpTo(clock, timeoutMs, work) as Promise<undefined>]);
+export function resultWithin<Result>(
+  clock: Clock,
+  timeoutMs: number,
+  work: Promise<Result>,
+  signal?: AbortSignal,
+): Promise<Result | undefined> {
+  return Promise.race([work, waitUpTo(clock, timeoutMs, work, signal) as Promise<undefined>]);
 }

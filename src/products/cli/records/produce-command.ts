@@ -113,8 +113,8 @@ async function writeInput(
   let bytes = 0;
   try {
     for (;;) {
-      const chunk = await resultWithin(cluster.clock, 1000, Promise.race([next, stopRequest.requested]));
-      if (chunk === 'stop') return;
+      const chunk = await resultWithin(cluster.clock, 1000, next, stopRequest.signal);
+      if (chunk === undefined && stopRequest.signal.aborted) return;
       if (chunk !== undefined) {
         for (const record of chunk.done ? reader.last() : reader.records(chunk.value)) {
           const encoded = encoder.encode(record, key, input);

@@ -8,17 +8,18 @@ export class StopRequest {
   code: ExitCode | undefined;
   /** Resolves when the process receives the first SIGINT, SIGTERM or SIGHUP. */
   readonly requested: Promise<'stop'>;
+  /** Aborts at the same time. Use it in loops: each race against {@link requested} stays in memory, with its result. */
+  readonly signal: AbortSignal;
   readonly removeHandlers: () => void;
 
   constructor(clock: Clock) {
-    let resolveRequested: (value: 'stop') => void = () => {};
-    this.requested = new Promise((resolve) => {
-      resolveRequested = resolve;
-    });
+    const controller = new AbortController();
+    this.signal = controller.signal;
+    this.requested = new Promise((resolve) => this.signal.addEventListener('abort', () => resolve('stop')));
     this.removeHandlers = onStopSignals(clock, {
       onFirstSignal: (code) => {
         this.code = code;
-        resolveRequested('stop');
+        controller.abort();
       },
       // On a second signal, exit immediately.
       onRepeatedSignal: (code) => process.exit(code),
