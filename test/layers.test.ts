@@ -89,7 +89,7 @@ test.each([
     rule: 'only the link of the partition writer builds Produce requests',
     files: /^(?!broker\/(apis\/produce\/|requests\/|assembly\/open-parts\.ts))/,
     statement: /^import \{.*'#protocol\/apis\/produce\.ts'/s,
-    user: 'client/leader-link.ts',
+    user: 'client/producer/produce-requests.ts',
   },
   {
     rule: 'brokers use PeerClient instead of BrokerClient, so that each request names the broker that must answer (M8)',

@@ -28,6 +28,8 @@ export type Recipient = number | 'anyone' | 'controller';
 /** A Kafka cluster as one client sees it: its metadata, and a way to send requests to its brokers. */
 export interface Cluster {
   readonly clock: Clock;
+  /** The broker in which the client runs, if it does. */
+  readonly nodeId?: number;
   /** How long requests are retried after temporary errors, for example during a leader election. */
   readonly retryTimeoutMs: number;
   /** Memory budget for decoding records. Set only in a server, which must limit how much decoding its clients can cause. */

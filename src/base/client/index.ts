@@ -59,7 +59,7 @@ export { createWriter, newIdentity, PartitionWriter, type ProducerIdentity } fro
 export { Partitioner } from './producer/partitioner.ts';
 export { Producer } from './producer/producer.ts';
 export { estimateRecordSize } from './producer/record-size.ts';
-export { maxBatchBytes, maxBatchRecords, SharedWriter, type WriteSeries } from './producer/shared-writer.ts';
+export { type BatchOutcome, maxBatchBytes, SharedWriter, type WriteSeries } from './producer/shared-writer.ts';
 export { type Turn, takeTurn, waitForOpenTransaction } from './producer/transaction-turns.ts';
 export { isFenced } from './producer/transactions.ts';
 export { readMetadata } from './read-metadata.ts';

@@ -1,18 +1,13 @@
 import { backoffMs, backoffs, type Clock, NetworkError, sleep } from '#platform';
 import { KafkaError } from '#protocol';
-import { type ProduceResponse, produce } from '#protocol/apis/produce.ts';
 import type { Cluster } from './cluster.ts';
 import { findLeader, refreshLeaders } from './leaders.ts';
 import { type KnownTopic, nameOf } from './metadata.ts';
+import { type ProducedPartition, type ProduceSettings, sendBatch } from './producer/produce-requests.ts';
 
 /** Interval at which a pending request checks for a new leader. It is longer outside a broker, where each check is a Metadata request. */
 const liveLeaderCheckIntervalMs = 100;
 const remoteLeaderCheckIntervalMs = 1_000;
-/**
- * How long the client still waits for a response after the timeout in its request has passed. This gives the leader time to return its own
- * error, which is more precise than a client timeout.
- */
-export const additionalResponseTimeoutMs = 1_000;
 
 /** The leader of a partition, with its leader epoch. */
 export interface LeaderAndEpoch {
@@ -42,17 +37,10 @@ export interface LeaderLink extends LeaderTracker {
   /** Name of the partition in error messages, such as "partition orders-0". */
   readonly name: string;
   /**
-   * Sends a batch to a leader in one Produce request, without retries.
+   * Sends a batch to a leader, without retries.
    * @throws KafkaError, NetworkError as {@link Cluster.send}
    */
   produce(leader: number, batch: Buffer, timeoutMs: number): Promise<ProducedPartition | undefined>;
-}
-
-/** Producer settings that apply to each Produce request. */
-export interface ProduceSettings {
-  readonly transactionalId?: string | undefined;
-  /** Name of the connection. Default: one for all Produce requests to a broker. */
-  readonly channel?: string;
 }
 
 /**
@@ -63,25 +51,16 @@ export function createLeaderLink(
   cluster: Cluster,
   { name, id }: Pick<KnownTopic, 'name' | 'id'>,
   partition: number,
-  { transactionalId, channel = produce.name }: ProduceSettings = {},
+  { transactionalId, channel }: ProduceSettings = {},
 ): LeaderLink {
+  const topic = { name, id };
   return {
     clock: cluster.clock,
     name: `partition ${nameOf({ topic: name, partition })}`,
     leaderCheckIntervalMs: cluster.hasLiveMetadata ? liveLeaderCheckIntervalMs : remoteLeaderCheckIntervalMs,
-    leader: () => findLeader(cluster, { name, id }, partition),
+    leader: () => findLeader(cluster, topic, partition),
     refresh: () => refreshLeaders(cluster, [name]),
-    async produce(leader, records, timeoutMs) {
-      const topicData = [{ name, topicId: id, partitionData: [{ index: partition, records }] }];
-      const request = { transactionalId: transactionalId ?? null, acks: -1, timeoutMs, topicData };
-      const { responses } = await cluster.send(leader, produce, request, {
-        channel,
-        timeoutMs: timeoutMs + additionalResponseTimeoutMs,
-        // Use at most Produce version 11 in a transaction, because version 12 requires transaction.version 2.
-        ...(transactionalId !== undefined && { maxVersion: 11 }),
-      });
-      return responses[0]?.partitionResponses[0];
-    },
+    produce: (leader, batch, timeoutMs) => sendBatch(cluster, { leader, topic, transactionalId, channel }, partition, batch, timeoutMs),
   };
 }
 
@@ -149,6 +128,3 @@ export function toKafkaError(thrown: unknown, where: string): KafkaError {
   const name = thrown.code === 'ECONNREFUSED' ? 'BROKER_NOT_AVAILABLE' : 'NETWORK_EXCEPTION';
   return new KafkaError(name, `${where}: ${thrown.message}`, { cause: thrown });
 }
-
-/** The part of a Produce response for one partition. */
-export type ProducedPartition = ProduceResponse['responses'][number]['partitionResponses'][number];

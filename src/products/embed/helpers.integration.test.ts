@@ -11,6 +11,27 @@ afterAll(() => cluster.close());
 const readValues = async (topic: string, options?: Parameters<KafkaCluster['records']>[1]) =>
   (await cluster.records(topic, options)).map(({ value }) => value);
 
+test.each([
+  { count: 100_000, config: {} },
+  { count: 2_000, config: { 'max.message.bytes': 1_000 } },
+])('produce() writes $count records to one partition with the settings $config', { timeout: 60_000 }, async ({ count, config }) => {
+  await cluster.createTopics({ many: { partitions: 1, config } });
+  const values = Array.from({ length: count }, (_, index) => `record ${index}`);
+
+  const written = await cluster.produce('many', values);
+
+  expect(written.findIndex(({ offset }, index) => offset !== BigInt(index))).toBe(-1);
+  expect([written.length, (await readValues('many')).join()]).toEqual([count, values.join()]);
+});
+
+test('produce() writes nothing after a record that is too large', async () => {
+  await cluster.createTopics({ small: { partitions: 1, config: { 'max.message.bytes': 1_000 } } });
+
+  await expect(cluster.produce('small', ['a', 'b', 'x'.repeat(1_000), 'c', 'd'])).rejects.toMatchObject({ errorName: 'MESSAGE_TOO_LARGE' });
+
+  expect(await readValues('small')).toEqual(['a', 'b']);
+});
+
 test('records() returns keys, values and headers as text and as bytes', async () => {
   const at = new Date('2026-01-02T03:04:05.678Z');
   const [written] = await cluster.produce('audit', {

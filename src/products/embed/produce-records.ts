@@ -69,19 +69,20 @@ export class RecordProducer {
   }
 
   /**
-   * Writes records. Records for the same partition get consecutive offsets. Resolves when all records are committed.
+   * Writes records. Records for the same partition keep their order. Resolves when all records are committed.
    * @returns the partition and offset of each record, in the order of `records`
    * @throws UnknownOutcomeError if some records may have been written; KafkaError if a partition rejected its records
    */
   async write({ topic, records }: PlacedRecords): Promise<ProducedRecord[]> {
     const produced: ProducedRecord[] = new Array(records.length);
     const writes = [...Map.groupBy(records.keys(), (index) => records[index]!.partition)].map(async ([partition, indexes]) => {
-      const baseOffset = await this.#writer.write(
-        topic,
-        partition,
-        indexes.map((index) => records[index]!),
-      );
-      for (const [delta, index] of indexes.entries()) produced[index] = { partition, offset: baseOffset + BigInt(delta) };
+      const own = indexes.map((index) => records[index]!);
+      let next = 0;
+      for (const batch of await this.#writer.writeInBatches(topic, partition, own)) {
+        if ('error' in batch) throw batch.error;
+        for (let delta = 0; delta < batch.count; delta++)
+          produced[indexes[next++]!] = { partition, offset: batch.baseOffset + BigInt(delta) };
+      }
     });
     // Wait for the responses of all partitions before throwing an error, so that no record is written after produce() has failed.
     for (const outcome of await Promise.allSettled(writes)) if (outcome.status === 'rejected') throw outcome.reason;

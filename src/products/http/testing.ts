@@ -237,14 +237,14 @@ export class FakeBackend implements HttpBackend, Cluster {
       partitionResponses: partitionData.map(({ index, records }) => ({
         index,
         errorMessage: null,
-        ...this.#appendOnce(topicId, index, records!),
+        ...this.appendOnce(topicId, index, records!),
       })),
     }));
     return { responses, throttleTimeMs: 0 };
   }
 
   /** Appends a batch of an idempotent producer. A duplicate returns the offset of the first write. */
-  #appendOnce(topicId: string, partition: number, records: Buffer): { errorCode: ErrorName; baseOffset: bigint } {
+  appendOnce(topicId: string, partition: number, records: Buffer): { errorCode: ErrorName; baseOffset: bigint } {
     const log = this.log(topicId, partition);
     const { producerId, baseSequence, recordCount, baseOffset } = new RecordBatch(Buffer.from(records), 0);
     const key = `${producerId}/${baseSequence}/${recordCount}`;

@@ -8,23 +8,23 @@ import {
   type ErrorName,
   errorSentence,
   KafkaError,
+  RecordBatchBuilder,
   type RecordInput,
 } from '#protocol';
 import { initProducerId } from '#protocol/apis/init-producer-id.ts';
 import type { Cluster } from '../cluster.ts';
 import {
-  additionalResponseTimeoutMs,
   awaitLeaderResponse,
   createLeaderLink,
   isLeaderKnown,
   type LeaderAndEpoch,
   type LeaderLink,
-  type ProduceSettings,
   waitBeforeRetry,
 } from '../leader-link.ts';
 import type { KnownTopic } from '../metadata.ts';
 import { isRetriableFailure, withRetry } from '../retry.ts';
 import { UnknownOutcomeError } from '../unknown-outcome.ts';
+import { additionalResponseTimeoutMs, type ProduceSettings } from './produce-requests.ts';
 import { outcomeOfFailure, outcomeOfResponse, type WriteOutcome } from './write-outcome.ts';
 
 /** Errors with which a leader rejects the producer id or the sequence number of a batch. They do not mean that the records are invalid. */
@@ -63,6 +63,9 @@ export interface PartitionWriterOptions {
    */
   readonly newIdentity?: ((until: number) => Promise<ProducerIdentity>) | undefined;
 }
+
+/** The records of one batch. A conditional append needs them as an array. */
+type BatchRecords = readonly RecordInput[] | RecordBatchBuilder;
 
 /** A producer id and epoch, and the next sequence number. */
 interface ProducerSequence extends ProducerIdentity {
@@ -105,7 +108,7 @@ export class PartitionWriter {
    * @throws UnknownOutcomeError if the batch may be in the log; any other error if it is not in the log
    */
   async write(
-    records: readonly RecordInput[],
+    records: BatchRecords,
     waitUntil = this.#clock.monotonic() + this.#options.retryTimeouts.leaderMs,
     expectedEndOffset?: bigint,
     authorize?: () => void,
@@ -134,21 +137,19 @@ export class PartitionWriter {
    */
   async writeWithProducerId(
     identity: ProducerSequence | undefined,
-    records: readonly RecordInput[],
+    records: BatchRecords,
     waitUntil: number,
     expectedEndOffset?: bigint,
     authorize?: () => void,
   ): Promise<bigint | KafkaError> {
     const { link, retryTimeouts, compression, isTransactional, newIdentity } = this.#options;
-    const { sequence: baseSequence, ...producer } = identity ?? { sequence: -1 };
-    const batch = buildRecordBatch({
-      records,
-      compression,
-      isTransactional,
-      timestamp: this.#clock.now(),
-      ...(expectedEndOffset === undefined ? {} : { baseOffset: baseOffsetOfCondition(expectedEndOffset) }),
-      ...(identity === undefined ? {} : { ...producer, baseSequence }),
-    });
+    const { producerId, producerEpoch, sequence: baseSequence = -1 } = identity ?? {};
+    const isEncoded = records instanceof RecordBatchBuilder;
+    assert(!isEncoded || expectedEndOffset === undefined, 'a conditional append needs its records as an array');
+    const header = { compression, isTransactional, producerId, producerEpoch, baseSequence };
+    const baseOffset = expectedEndOffset === undefined ? undefined : baseOffsetOfCondition(expectedEndOffset);
+    const batch = isEncoded ? records.finish(header) : buildRecordBatch({ records, timestamp: this.#clock.now(), baseOffset, ...header });
+    const recordCount = isEncoded ? records.recordCount : records.length;
     const outcomeDeadline = this.#clock.monotonic() + retryTimeouts.outcomeMs;
     let unknownError: KafkaError | undefined;
     for (;;) {
@@ -164,7 +165,7 @@ export class PartitionWriter {
         throw thrown;
       }
       if (attempt.outcome === 'written' || (unknownError !== undefined && attempt.error.errorName === 'DUPLICATE_SEQUENCE_NUMBER')) {
-        if (identity !== undefined) this.#identity = { ...identity, sequence: addToSequence(baseSequence, records.length) };
+        if (identity !== undefined) this.#identity = { ...identity, sequence: addToSequence(baseSequence, recordCount) };
         // DUPLICATE_SEQUENCE_NUMBER means that the batch is already in the log. The leader does not return the batch's offset in this case.
         return attempt.outcome === 'written' ? attempt.baseOffset : -1n;
       }

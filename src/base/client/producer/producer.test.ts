@@ -28,13 +28,20 @@ beforeEach(async () => {
   [received, scriptedResponses] = [[], []];
   cluster.intercept = ({ api, to, request }) => {
     if (api !== 'Produce') return undefined;
-    const { index, records } = (request as ProduceRequest).topicData[0]!.partitionData[0]!;
-    const [batch] = batchesIn(records!);
-    received.push({ to, partition: index, sequence: batch!.baseSequence, values: [...batch!.records()].map(({ value }) => String(value)) });
-    const response = scriptedResponses.shift() ?? 'NONE';
-    if (response instanceof Error) throw response;
-    const baseOffset = response === 'NONE' ? 0n : -1n;
-    return { responses: [{ name: 'orders', topicId: topic.id, partitionResponses: [{ index, errorCode: response, baseOffset }] }] };
+    const partitionResponses = (request as ProduceRequest).topicData[0]!.partitionData.map(({ index, records }) => {
+      const [batch] = batchesIn(records!);
+      received.push({
+        to,
+        partition: index,
+        sequence: batch!.baseSequence,
+        values: [...batch!.records()].map(({ value }) => String(value)),
+      });
+      const response = scriptedResponses.shift() ?? 'NONE';
+      if (response instanceof Error) throw response;
+      return { index, errorCode: response, baseOffset: response === 'NONE' ? 0n : -1n };
+    });
+    // Apache Kafka does not keep the order of the partitions.
+    return { responses: [{ name: 'orders', topicId: topic.id, partitionResponses: partitionResponses.reverse() }] };
   };
 });
 
@@ -83,7 +90,7 @@ test('a producer without a producer id does not retry a batch that may be in the
 
 test('a batch that exceeds max.message.bytes is split, and a single record that exceeds it fails', async () => {
   scriptedResponses = ['MESSAGE_TOO_LARGE', 'NONE', 'NONE', 'NONE', 'MESSAGE_TOO_LARGE'];
-  const bytesOfThree = 63;
+  const bytesOfThree = 85;
   const instance = producer({ batchBytes: bytesOfThree });
   for (const value of ['a', 'b', 'c', 'd', 'e', 'f']) instance.add(0, { value });
   await instance.flush();
@@ -101,12 +108,64 @@ test('a batch that exceeds max.message.bytes is split, and a single record that 
 test('waitForSpace() waits while the unsent records exceed the buffer size', async () => {
   const instance = producer();
   expect(instance.waitForSpace()).toBeUndefined();
-  for (let i = 0; i < 33; i++) instance.add(0, { value: Buffer.alloc(1024 * 1024) });
+  for (let i = 0; i < 17; i++) instance.add(0, { value: Buffer.alloc(1024 * 1024) });
 
   const space = instance.waitForSpace();
 
   expect(space).toBeDefined();
   await space;
   await instance.flush();
-  expect(instance.written).toBe(33);
+  expect(instance.written).toBe(17);
+});
+
+async function widen(partitions: number) {
+  cluster.addTopic('wide', partitions);
+  topic = (await readMetadata(cluster, ['wide'])).topics.get('wide')!;
+}
+
+const requests = () =>
+  cluster.sent.filter(({ api }) => api === 'Produce').map(({ request }) => (request as ProduceRequest).topicData[0]!.partitionData);
+
+test('partitions with the same leader share requests of at most 1 MiB', async () => {
+  await widen(2_000);
+  const instance = producer();
+  for (const { partition } of topic.partitions) instance.add(partition, { value: Buffer.alloc(5_000) });
+  await instance.flush();
+
+  expect(instance.written).toBe(2_000);
+  expect(requests().length).toBeLessThan(30);
+  for (const batches of requests()) expect(batches.reduce((sum, { records }) => sum + records!.length, 0)).toBeLessThanOrEqual(2 ** 20);
+});
+
+test('if one partition of a request fails, only that one is sent again', async () => {
+  await widen(48);
+  scriptedResponses = ['NONE', 'NOT_ENOUGH_REPLICAS'];
+  const instance = producer();
+  for (const { partition } of topic.partitions) instance.add(partition, { value: 'a' });
+  await instance.flush();
+
+  expect(requests()[0]!.length).toBeGreaterThan(2);
+  expect([received.length, received.at(-1)]).toEqual([49, received[1]]);
+});
+
+test('two producers never put the same partition into one request', async () => {
+  const instances = [producer(), producer()];
+  for (const instance of instances) instance.add(0, { value: 'a' });
+  await Promise.all(instances.map((instance) => instance.flush()));
+
+  expect(requests().map(({ length }) => length)).toEqual([1, 1]);
+});
+
+test('a single record is sent without a flush', async () => {
+  const instance = producer();
+  instance.add(0, { value: 'a' });
+
+  await expect.poll(() => instance.written).toBe(1);
+});
+
+test('add() reports each full batch, so that records without a key move on to the next partition', async () => {
+  const instance = producer({ batchBytes: 90 });
+
+  expect(['a', 'b', 'c', 'd', 'e'].map((value) => instance.add(0, { value }))).toEqual([false, false, false, true, false]);
+  await instance.flush();
 });

@@ -1,16 +1,24 @@
+import type { Clock, Timer } from '#platform';
 import { type Codec, KafkaError, type RecordInput } from '#protocol';
 import type { Cluster } from '../cluster.ts';
 import type { KnownTopic } from '../metadata.ts';
 import { PartitionSender } from './partition-sender.ts';
 import { createWriter, type ProducerIdentity } from './partition-writer.ts';
-import { estimateRecordSize } from './record-size.ts';
 
-/** Default batch size: half of the default max.message.bytes, because the estimated size of a batch can be too low. */
+/** Default batch size: half of the default max.message.bytes. If a topic has a lower limit, the batches shrink. */
 const defaultBatchBytes = 512 * 1024;
 /** Maximum size of all unsent records (buffer.memory). */
-const maxBufferedBytes = 32 * 1024 * 1024;
-/** Maximum number of connections to one broker. A copy also runs inside a broker, which must not run out of sockets. */
-const maxChannels = 16;
+const maxBufferedBytes = 16 * 1024 * 1024;
+/** Number of connections to one broker. Apache Kafka handles only one request of a connection at a time. */
+const maxChannels = 4;
+/** How long a record waits for more records in its batch (linger.ms). */
+const lingerMs = 5;
+/**
+ * While at least this many bytes arrive in each {@link lingerMs}, records wait longer, up to {@link maxLingerMs}. Otherwise, a large input
+ * for many partitions would become many tiny batches.
+ */
+const bulkBytes = 32 * 1024;
+const maxLingerMs = 250;
 
 export interface ProducerOptions {
   readonly cluster: Cluster;
@@ -31,7 +39,13 @@ export interface ProducerOptions {
 export class Producer {
   readonly topic: KnownTopic;
   readonly #senders: PartitionSender[];
+  readonly #clock: Clock;
+  /** The senders that have got records since they were last flushed. */
+  readonly #unflushed = new Set<PartitionSender>();
+  #linger: Timer | undefined;
   #bufferedBytes = 0;
+  /** Bytes that were added since the linger timer has started. */
+  #recentBytes = 0;
   #written = 0;
   #failure: { error: unknown } | undefined;
   #space: PromiseWithResolvers<void> | undefined;
@@ -39,6 +53,7 @@ export class Producer {
   constructor(options: ProducerOptions) {
     const { cluster, topic, compression = 'none', batchBytes = defaultBatchBytes, identity, transactionalId } = options;
     this.topic = topic;
+    this.#clock = cluster.clock;
     const canReplaceProducerId = identity !== undefined && transactionalId === undefined;
     this.#senders = topic.partitions.map(({ partition }) => {
       const settings = { transactionalId, channel: `produce-${partition % maxChannels}`, compression, identity };
@@ -47,8 +62,11 @@ export class Producer {
         clock: cluster.clock,
         writer,
         batchBytes,
-        before: async () => options.before?.(partition),
-        sent: (bytes, records) => this.#sent(bytes, records),
+        before: () => options.before?.(partition),
+        resized: (bytes) => this.#resize(bytes),
+        written: (records) => {
+          this.#written += records;
+        },
         failed: (error) => this.#fail(error),
       });
     });
@@ -60,22 +78,23 @@ export class Producer {
   }
 
   /**
-   * Adds a record to a batch. Do not change the buffers of the record afterwards.
-   * @returns whether the batch is now full
+   * Copies a record into a batch.
+   * @returns whether a batch has become full
    * @throws the error of an earlier record, because a producer accepts no more records after a failure
    */
   add(partition: number, record: RecordInput): boolean {
     if (this.#failure !== undefined) throw this.#failure.error;
     const sender = this.#senders[partition];
     if (sender === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `${this.topic.name} has no partition ${partition}`);
-    const bytes = estimateRecordSize(record);
-    this.#bufferedBytes += bytes;
-    return sender.add(record, bytes);
+    this.#unflushed.add(sender);
+    if (this.#linger === undefined) this.#startLinger(this.#clock.monotonic() + maxLingerMs);
+    return sender.add(record);
   }
 
   /** Waits while the unsent records exceed buffer.memory. Returns undefined if there is no need to wait. */
   waitForSpace(): Promise<void> | undefined {
     if (this.#bufferedBytes < maxBufferedBytes || this.#failure !== undefined) return undefined;
+    this.#endLinger();
     return (this.#space ??= Promise.withResolvers()).promise;
   }
 
@@ -84,14 +103,32 @@ export class Producer {
    * @throws UnknownOutcomeError if some records may have been written; any other error if they were not
    */
   async flush(): Promise<void> {
+    this.#endLinger();
     await Promise.all(this.#senders.map((sender) => sender.flush()));
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
-  #sent(bytes: number, records: number): void {
-    this.#bufferedBytes -= bytes;
-    this.#written += records;
-    if (this.#bufferedBytes < maxBufferedBytes / 2) this.#wake();
+  #startLinger(deadline: number): void {
+    this.#recentBytes = 0;
+    this.#linger = this.#clock.after(lingerMs, () => {
+      const mayGrow = this.#recentBytes >= bulkBytes && this.#bufferedBytes < maxBufferedBytes / 2;
+      if (mayGrow && this.#clock.monotonic() < deadline) this.#startLinger(deadline);
+      else this.#endLinger();
+    });
+  }
+
+  /** Starts all waiting partitions at the same moment, so that their batches share requests. */
+  #endLinger(): void {
+    this.#linger?.cancel();
+    this.#linger = undefined;
+    for (const sender of this.#unflushed) void sender.flush();
+    this.#unflushed.clear();
+  }
+
+  #resize(bytes: number): void {
+    this.#bufferedBytes += bytes;
+    if (bytes > 0) this.#recentBytes += bytes;
+    else if (this.#bufferedBytes < maxBufferedBytes / 2) this.#wake();
   }
 
   #fail(error: unknown): void {

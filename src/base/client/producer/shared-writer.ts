@@ -3,10 +3,11 @@ import { type ErrorName, InvalidRecordsError, KafkaError, type RecordInput } fro
 import { isValidationPostponed } from '#schemas/model/errors.ts';
 import type { PartitionWriter } from './partition-writer.ts';
 import { estimateRecordSize } from './record-size.ts';
+import { isTooLarge } from './write-outcome.ts';
 
-/** Maximum size of a batch that combines several writes. A single write that is larger gets its own batch. */
+/** Maximum size of a batch. A record that is larger gets its own batch, and so does a write that must be one batch. */
 export const maxBatchBytes = 256 * 1024;
-export const maxBatchRecords = 5_000;
+const maxBatchRecords = 5_000;
 /**
  * Maximum number of partitions with a cached writer. At the limit, the writer of an idle partition is removed, and the next write to that
  * partition uses a new producer id.
@@ -43,6 +44,9 @@ export interface SharedWriteOptions {
   readonly authorize?: (() => void) | undefined;
 }
 
+/** What has become of the next `count` records of a write. The indexes in an InvalidRecordsError start at the first of them. */
+export type BatchOutcome = { readonly count: number } & ({ readonly baseOffset: bigint } | { readonly error: unknown });
+
 interface PendingWrite extends SharedWriteOptions {
   readonly series: WriteSeries;
   readonly records: readonly RecordInput[];
@@ -51,6 +55,8 @@ interface PendingWrite extends SharedWriteOptions {
   readonly waitUntil: number;
   readonly resolve: (baseOffset: bigint) => void;
   readonly reject: (reason: unknown) => void;
+  /** Replaces this write with its two halves. Missing if its records must stay in one batch. */
+  readonly split?: () => readonly PendingWrite[];
 }
 
 /** Pending writes to one partition, in the order of the calls. */
@@ -80,7 +86,7 @@ export class SharedWriter<Topic extends { readonly id: string }> {
   }
 
   /**
-   * Writes records to a partition at consecutive offsets, and returns the first offset.
+   * Writes records to a partition in one batch, and returns the first offset.
    * @throws UnknownOutcomeError if the records may be in the log; any other error if they are not in the log. The indexes in an
    * InvalidRecordsError refer to the `records` argument
    */
@@ -88,12 +94,7 @@ export class SharedWriter<Topic extends { readonly id: string }> {
     const { clock, leaderMs } = this.#options;
     return new Promise((resolve, reject) => {
       const partitionWrites = this.#writesTo(topic, partition);
-      const {
-        bytes = records.reduce((sum, record) => sum + estimateRecordSize(record), 0),
-        series = {},
-        expectedEndOffset,
-        authorize,
-      } = options;
+      const { bytes = sizeOf(records), series = {}, expectedEndOffset, authorize } = options;
       partitionWrites.waiting.push({
         records,
         bytes,
@@ -106,6 +107,25 @@ export class SharedWriter<Topic extends { readonly id: string }> {
       });
       if (!partitionWrites.isBusy) void this.#writeAllPending(partitionWrites);
     });
+  }
+
+  /**
+   * Writes any number of records to a partition, in order, in batches that the topic accepts. After a batch has failed, the later ones are
+   * not written. Never rejects.
+   * @returns the outcomes in the order of `records`. See {@link write} for the errors
+   */
+  async writeInBatches(
+    topic: Topic,
+    partition: number,
+    records: readonly RecordInput[],
+    { series = {}, authorize }: Pick<SharedWriteOptions, 'series' | 'authorize'> = {},
+  ): Promise<BatchOutcome[]> {
+    const { clock, leaderMs } = this.#options;
+    const partitionWrites = this.#writesTo(topic, partition);
+    const options = { series, authorize, waitUntil: clock.monotonic() + leaderMs };
+    const outcomes = createDivisibleWrites(divideIntoBatches(records), options, partitionWrites.waiting);
+    if (!partitionWrites.isBusy) void this.#writeAllPending(partitionWrites);
+    return outcomes;
   }
 
   #writesTo(topic: Topic, partition: number): PartitionWrites {
@@ -162,6 +182,11 @@ export class SharedWriter<Topic extends { readonly id: string }> {
         for (const single of batch) await this.#write(partitionWrites, [single]);
         return;
       }
+      const [{ records, split }] = batch as [PendingWrite];
+      if (isTooLarge(thrown) && split !== undefined && records.length > 1) {
+        for (const half of split()) await this.#write(partitionWrites, [half]);
+        return;
+      }
       for (const { series, reject } of batch) {
         series.failure = thrown;
         reject(thrown);
@@ -190,6 +215,47 @@ export class SharedWriter<Topic extends { readonly id: string }> {
     }
     await this.#write(partitionWrites, valid);
   }
+}
+
+function sizeOf(records: readonly RecordInput[]): number {
+  return records.reduce((sum, record) => sum + estimateRecordSize(record), 0);
+}
+
+function divideIntoBatches(records: readonly RecordInput[]): (readonly RecordInput[])[] {
+  const batches: (readonly RecordInput[])[] = [];
+  for (let start = 0, end = 0; start < records.length; start = end) {
+    const limit = Math.min(records.length, start + maxBatchRecords);
+    let bytes = estimateRecordSize(records[end++]!);
+    while (end < limit && (bytes += estimateRecordSize(records[end]!)) <= maxBatchBytes) end++;
+    batches.push(records.slice(start, end));
+  }
+  return batches;
+}
+
+/** Adds one write for each batch to `queue`, and returns their outcomes. A write that is split later has the outcomes of its halves. */
+async function createDivisibleWrites(
+  batches: readonly (readonly RecordInput[])[],
+  options: Pick<PendingWrite, 'series' | 'authorize' | 'waitUntil'>,
+  queue: PendingWrite[],
+): Promise<BatchOutcome[]> {
+  const outcomes = batches.map((records) => {
+    const { promise, resolve: settle } = Promise.withResolvers<BatchOutcome[]>();
+    const count = records.length;
+    queue.push({
+      records,
+      bytes: sizeOf(records),
+      resolve: (baseOffset) => settle([{ count, baseOffset }]),
+      reject: (error) => settle([{ count, error }]),
+      split() {
+        const halves: PendingWrite[] = [];
+        settle(createDivisibleWrites([records.slice(0, count >> 1), records.slice(count >> 1)], options, halves));
+        return halves;
+      },
+      ...options,
+    });
+    return promise;
+  });
+  return (await Promise.all(outcomes)).flat();
 }
 
 function countRecords(batch: readonly PendingWrite[]): number {

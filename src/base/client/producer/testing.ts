@@ -1,7 +1,8 @@
 /** An in-memory partition for tests of producers. */
 import type { Clock } from '#platform';
 import { batchesIn, type ErrorName, KafkaError, RecordBatch } from '#protocol';
-import type { LeaderAndEpoch, LeaderLink, ProducedPartition } from '../leader-link.ts';
+import type { LeaderAndEpoch, LeaderLink } from '../leader-link.ts';
+import type { ProducedPartition } from './produce-requests.ts';
 
 /** A Produce request that the producer sent. */
 export interface SentBatch {

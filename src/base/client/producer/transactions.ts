@@ -7,6 +7,7 @@ import { txnOffsetCommit } from '#protocol/apis/txn-offset-commit.ts';
 import type { Cluster } from '../cluster.ts';
 import { coordinatorOf, sendToTransactionCoordinator } from '../coordinator.ts';
 import type { OffsetToCommit } from '../groups/offsets.ts';
+import type { TopicPartition } from '../metadata.ts';
 import { withRetry } from '../retry.ts';
 import type { ProducerIdentity } from './partition-writer.ts';
 
@@ -30,6 +31,8 @@ export class Transactions {
   readonly #cluster: Cluster;
   /** Partitions of the open transaction. Each promise resolves when the coordinator has added the partition. */
   #partitions = new Map<string, Promise<void>>();
+  /** The partitions for the next AddPartitionsToTxn request, which is sent as soon as the running code has ended. */
+  #adding: { readonly partitions: TopicPartition[]; readonly added: Promise<void> } | undefined;
   #isOpen = false;
 
   private constructor(cluster: Cluster, transactionalId: string, identity: ProducerIdentity) {
@@ -52,22 +55,24 @@ export class Transactions {
     return new Transactions(cluster, transactionalId, { producerId, producerEpoch });
   }
 
-  /** Adds a partition to the open transaction. If no transaction is open, starts one. */
+  /** Adds a partition to the open transaction. If no transaction is open, starts one. Calls at the same moment share a request. */
   addPartition(topic: string, partition: number): Promise<void> {
     const name = `${topic}-${partition}`;
     const known = this.#partitions.get(name);
     if (known !== undefined) return known;
     this.#isOpen = true;
-    const request = {
-      ...this.producerFieldsBeforeVersion4(),
-      v3AndBelowTopics: [{ name: topic, partitions: [partition] }],
-      transactions: [],
-    };
-    const outcome = ({ resultsByTopicV3AndBelow }: ResponseOf<typeof addPartitionsToTxn>) =>
-      resultsByTopicV3AndBelow[0]?.resultsByPartition[0]?.partitionErrorCode ?? 'UNKNOWN_SERVER_ERROR';
-    const adding = this.#request(addPartitionsToTxn, request, outcome, maxVersions.addPartitions).then(() => {});
-    this.#partitions.set(name, adding);
-    return adding;
+    this.#adding ??= { partitions: [], added: Promise.resolve().then(() => this.#addPartitions()) };
+    this.#adding.partitions.push({ topic, partition });
+    this.#partitions.set(name, this.#adding.added);
+    return this.#adding.added;
+  }
+
+  async #addPartitions(): Promise<void> {
+    const byTopic = Map.groupBy(this.#adding!.partitions, ({ topic }) => topic);
+    this.#adding = undefined;
+    const v3AndBelowTopics = Array.from(byTopic, ([name, own]) => ({ name, partitions: own.map(({ partition }) => partition) }));
+    const request = { ...this.producerFieldsBeforeVersion4(), v3AndBelowTopics, transactions: [] };
+    await this.#request(addPartitionsToTxn, request, errorOfAddedPartitions, maxVersions.addPartitions);
   }
 
   /** Commits the offsets of a consumer group as part of the open transaction (TxnOffsetCommit). */
@@ -118,4 +123,11 @@ export class Transactions {
   #request<A extends Api>(api: A, request: RequestInput<A>, outcome: (response: ResponseOf<A>) => ErrorName, maxVersion?: number) {
     return sendToTransactionCoordinator(this.#cluster, this.transactionalId, api, request, outcome, maxVersion);
   }
+}
+
+/** If one partition fails, the others have OPERATION_NOT_ATTEMPTED. Returns the error that says why. */
+function errorOfAddedPartitions({ resultsByTopicV3AndBelow }: ResponseOf<typeof addPartitionsToTxn>): ErrorName {
+  const errors = resultsByTopicV3AndBelow.flatMap(({ resultsByPartition }) => resultsByPartition.map((each) => each.partitionErrorCode));
+  const failures = errors.filter((error) => error !== 'NONE');
+  return failures.find((error) => error !== 'OPERATION_NOT_ATTEMPTED') ?? failures[0] ?? errors[0] ?? 'UNKNOWN_SERVER_ERROR';
 }

@@ -1,5 +1,6 @@
 import { type ErrorName, errorSentence, InvalidRecordsError, KafkaError } from '#protocol';
-import { type ProducedPartition, toKafkaError } from '../leader-link.ts';
+import { toKafkaError } from '../leader-link.ts';
+import type { ProducedPartition } from './produce-requests.ts';
 
 /**
  * Result of one attempt to write a batch with a Produce request.

@@ -32,3 +32,23 @@ test('a batch that is built record by record has the same bytes as a batch that 
     }),
   );
 });
+
+test.each([
+  'none',
+  'lz4',
+] as const)('a builder keeps the timestamps of its records, also after a split, with the codec %s', (compression) => {
+  const record = fc.record({ value: fc.string(), timestamp: fc.option(fc.integer({ min: -1, max: 2 ** 42 }), { nil: undefined }) });
+  const header = { producerId: 7n, producerEpoch: 2, baseSequence: 5, compression };
+  fc.assert(
+    fc.property(fc.array(record, { minLength: 2, maxLength: 20 }), (records) => {
+      const builder = new RecordBatchBuilder({ timestamp: 1_000 });
+      for (const each of records) builder.add(each);
+      const middle = Math.ceil(records.length / 2);
+      const expected = [records, records.slice(0, middle), records.slice(middle)];
+
+      const built = [Buffer.from(builder.finish(header)), ...builder.split().map((half) => half.finish(header))];
+
+      expect(built).toEqual(expected.map((own) => buildRecordBatch({ records: own, timestamp: 1_000, ...header })));
+    }),
+  );
+});

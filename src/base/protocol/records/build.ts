@@ -144,7 +144,7 @@ function lastOffsetDeltaOf(input: RecordBatchInput, lastRecordDelta: number): nu
   return lastOffsetDelta;
 }
 
-function timestampDeltaOf(timestamp: bigint | number, base: bigint | number): number | bigint {
+export function timestampDeltaOf(timestamp: bigint | number, base: bigint | number): number | bigint {
   if (timestamp === base) return 0;
   if (typeof timestamp === 'number' && typeof base === 'number') return timestamp - base;
   return BigInt.asIntN(64, BigInt(timestamp) - BigInt(base));

@@ -1,4 +1,5 @@
 import {
+  type BatchOutcome,
   createExpiryCheck,
   createWriter,
   type ExpiryCheck,
@@ -53,9 +54,17 @@ export interface RecordsIdentity {
   readonly baseSequence: number;
 }
 
+/** What has become of the next `count` records of a write. They have consecutive offsets, unless there is a problem. */
+export interface WrittenBatch {
+  readonly count: number;
+  readonly baseOffset: bigint;
+  /** 504 OUTCOME_UNKNOWN if the records may or may not have been written; another status if they were not written. */
+  readonly problem: HttpProblem | undefined;
+}
+
 /** The leader has rejected some records of a write. The error message is the reason for the first rejected record. */
 export class RejectedRecordsProblem extends HttpProblem {
-  /** Why each record was rejected, by its index in {@link PartitionRecords.records}. */
+  /** Why each record was rejected, by its index in its batch. */
   readonly reasons: ReadonlyMap<number, string>;
 
   constructor({ errorName, recordErrors }: InvalidRecordsError) {
@@ -93,10 +102,14 @@ export class MessageProducer {
     return createExpiryCheck(this.#view.cluster, topic);
   }
 
-  /** Writes one message; see {@link write}. */
-  produce(caller: LiveCaller, topic: KnownTopic, partition: number, message: string): Promise<bigint> {
+  /** Writes one message, and returns its offset. @throws HttpProblem as {@link WrittenBatch.problem} */
+  async produce(caller: LiveCaller, topic: KnownTopic, partition: number, message: string): Promise<bigint> {
     const record = { value: Buffer.from(message, 'utf8'), timestamp: this.#clock.now() };
-    return this.write({ caller, topic, partition, records: [record], bytes: estimateRecordSize(record) });
+    const { baseOffset, problem } = (
+      await this.write({ caller, topic, partition, records: [record], bytes: estimateRecordSize(record) })
+    )[0]!;
+    if (problem !== undefined) throw problem;
+    return baseOffset;
   }
 
   /** True if {@link write} would reject more records, because too many wait to be written. */
@@ -105,25 +118,46 @@ export class MessageProducer {
   }
 
   /**
-   * Writes records with acks=all and returns the offset of the first one. The records have consecutive offsets.
-   * @throws HttpProblem 504 OUTCOME_UNKNOWN if the records may or may not have been written; another status if they were not written
+   * Writes records with acks=all, in batches that the topic accepts. With an identity or an expected end offset, they are one batch.
+   * @returns the batches, in the order of the records
    */
-  async write(write: PartitionRecords): Promise<bigint> {
-    const { caller, topic, partition, records, bytes, series, expectedEndOffset } = write;
+  async write(write: PartitionRecords): Promise<WrittenBatch[]> {
+    const { records, bytes } = write;
+    if (!write.isPaced && this.isFull(bytes)) {
+      const problem = new HttpProblem(503, 'THROTTLING_QUOTA_EXCEEDED', 'Too many messages are waiting to be written. Retry later.');
+      return [{ count: records.length, baseOffset: -1n, problem }];
+    }
+    const { caller, topic, partition, series, expectedEndOffset, identity } = write;
     const authorize = () => caller.authorize('write', { topic: topic.name });
-    if (!write.isPaced && this.isFull(bytes))
-      throw new HttpProblem(503, 'THROTTLING_QUOTA_EXCEEDED', 'Too many messages are waiting to be written. Retry later.');
+    const count = records.length;
+    let outcomes: readonly BatchOutcome[];
     this.#waitingBytes += bytes;
     try {
-      if (write.identity !== undefined) return await this.#writeOnce(write, write.identity, authorize);
-      return await this.#writer.write(topic, partition, records, { bytes, series, expectedEndOffset, authorize });
-    } catch (thrown) {
-      if (thrown instanceof UnknownOutcomeError) throw new HttpProblem(504, 'OUTCOME_UNKNOWN', thrown.message);
-      if (thrown instanceof InvalidRecordsError) throw new RejectedRecordsProblem(thrown);
-      throw thrown instanceof KafkaError ? httpProblemOfPartition(this.#view, { topicId: topic.id, partition }, thrown, 'write') : thrown;
-    } finally {
-      this.#waitingBytes -= bytes;
+      if (identity !== undefined) outcomes = [{ count, baseOffset: await this.#writeOnce(write, identity, authorize) }];
+      else if (count > 1 && expectedEndOffset === undefined)
+        outcomes = await this.#writer.writeInBatches(topic, partition, records, { series, authorize });
+      else {
+        const baseOffset = await this.#writer.write(topic, partition, records, { bytes, series, expectedEndOffset, authorize });
+        outcomes = [{ count, baseOffset }];
+      }
+    } catch (error) {
+      outcomes = [{ count, error }];
     }
+    this.#waitingBytes -= bytes;
+    return outcomes.map((outcome) =>
+      'error' in outcome
+        ? { count: outcome.count, baseOffset: -1n, problem: this.#problemOf(outcome.error, write) }
+        : { count: outcome.count, baseOffset: outcome.baseOffset, problem: undefined },
+    );
+  }
+
+  /** @throws `error` itself if it is unexpected */
+  #problemOf(error: unknown, { topic, partition }: PartitionRecords): HttpProblem {
+    if (error instanceof HttpProblem) return error;
+    if (error instanceof UnknownOutcomeError) return new HttpProblem(504, 'OUTCOME_UNKNOWN', error.message);
+    if (error instanceof InvalidRecordsError) return new RejectedRecordsProblem(error);
+    if (error instanceof KafkaError) return httpProblemOfPartition(this.#view, { topicId: topic.id, partition }, error, 'write');
+    throw error;
   }
 
   /**

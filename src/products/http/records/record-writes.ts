@@ -1,10 +1,16 @@
 import type { KnownTopic } from '#client';
-import { estimateRecordSize, maxBatchBytes, maxBatchRecords, type ParsedRecord, partitionForRecordKey, type WriteSeries } from '#client';
+import { estimateRecordSize, maxBatchBytes, type ParsedRecord, partitionForRecordKey, type WriteSeries } from '#client';
 import { asSentence, type RecordInput } from '#protocol';
 import { HttpProblem, hasUnknownOutcome } from '../errors/problem.ts';
 import { findPartition } from '../route/partitions.ts';
 import type { LiveCaller } from '../security/live-caller.ts';
-import { type MessageProducer, type PartitionRecords, type RecordsIdentity, RejectedRecordsProblem } from './message-producer.ts';
+import {
+  type MessageProducer,
+  type PartitionRecords,
+  type RecordsIdentity,
+  RejectedRecordsProblem,
+  type WrittenBatch,
+} from './message-producer.ts';
 import { explainWriteProblem } from './write-problems.ts';
 
 /** Maximum number of records in a JSON array. A stream of records has no limit. */
@@ -29,7 +35,7 @@ export interface WriteOptions {
   readonly firstIndex?: number;
 }
 
-/** Consecutive records of a request for one partition. */
+/** The records of a request for one partition. */
 class PartitionWrite implements PartitionRecords {
   readonly caller: LiveCaller;
   readonly topic: KnownTopic;
@@ -40,9 +46,9 @@ class PartitionWrite implements PartitionRecords {
   readonly isPaced: boolean;
   readonly records: RecordInput[] = [];
   bytes = 0;
-  problem: HttpProblem | undefined;
-  /** Offset of the first record. */
-  baseOffset = -1n;
+  batches: readonly WrittenBatch[] = [];
+  /** The batch of the next result, and the number of its records that are formatted. */
+  #batchIndex = 0;
   #formatted = 0;
 
   constructor({ caller, topic, expectedEndOffset, identity, isPaced = false }: WriteOptions, partition: number, series: WriteSeries) {
@@ -57,15 +63,16 @@ class PartitionWrite implements PartitionRecords {
 
   /** Formats the result of the next record. */
   nextResult(): string {
-    const { problem } = this;
+    if (this.#formatted === this.batches[this.#batchIndex]!.count) [this.#batchIndex, this.#formatted] = [this.#batchIndex + 1, 0];
+    const { problem, baseOffset } = this.batches[this.#batchIndex]!;
     const index = this.#formatted++;
     if (problem instanceof RejectedRecordsProblem) {
       const message = problem.reasons.get(index) ?? 'Not written, because another record for the partition is invalid.';
       return resultOfProblem({ ...problem, message: asSentence(message) });
     }
     if (problem !== undefined) return resultOfProblem(problem);
-    const offset = Number(this.baseOffset) + index;
-    return `{"partition":${this.partition},"offset":${Number.isSafeInteger(offset) ? offset : `"${this.baseOffset + BigInt(index)}"`}}`;
+    const offset = Number(baseOffset) + index;
+    return `{"partition":${this.partition},"offset":${Number.isSafeInteger(offset) ? offset : `"${baseOffset + BigInt(index)}"`}}`;
   }
 }
 
@@ -82,8 +89,7 @@ export class RecordWrites {
   readonly #options: WriteOptions;
   /** For each record, the write that contains it. */
   readonly #order: PartitionWrite[] = [];
-  readonly #writes: PartitionWrite[] = [];
-  readonly #latest = new Map<number, PartitionWrite>();
+  readonly #writes = new Map<number, PartitionWrite>();
   readonly #series: Map<number, WriteSeries>;
   /** The partition that currently gets the records without a key, and the number of bytes sent to it so far. */
   #keylessPartition: number | undefined;
@@ -100,7 +106,7 @@ export class RecordWrites {
 
   /** The partitions to which the records go. */
   get partitions(): readonly number[] {
-    return [...this.#latest.keys()];
+    return [...this.#writes.keys()];
   }
 
   /** @throws HttpProblem 404 if the record has a partition that does not exist; 413 if it has too many headers */
@@ -111,8 +117,7 @@ export class RecordWrites {
       });
     const bytes = estimateRecordSize(record);
     const partition = this.#partitionOf(record, bytes);
-    let write = this.#latest.get(partition);
-    if (write === undefined || (this.#mayUseSeveralBatches && isFull(write, bytes))) write = this.#start(partition);
+    const write = this.#writes.get(partition) ?? this.#start(partition);
     write.records.push(record);
     write.bytes += bytes;
     this.#order.push(write);
@@ -123,13 +128,10 @@ export class RecordWrites {
     const { producer } = this.#options;
     this.#countKeyless();
     await Promise.all(
-      this.#writes.map(async (write) => {
-        try {
-          write.baseOffset = await producer.write(write);
-        } catch (thrown) {
-          if (!(thrown instanceof HttpProblem)) throw thrown;
-          write.problem = explainWriteProblem(thrown, this.#options);
-        }
+      Array.from(this.#writes.values(), async (write) => {
+        write.batches = (await producer.write(write)).map((batch) =>
+          batch.problem === undefined ? batch : { ...batch, problem: explainWriteProblem(batch.problem, this.#options) },
+        );
       }),
     );
   }
@@ -139,19 +141,19 @@ export class RecordWrites {
    * written.
    */
   get problem(): HttpProblem | undefined {
-    const problem = mostImportantProblem(this.#writes.flatMap(({ problem }) => problem ?? []));
+    const problem = mostImportantProblem(this.#batches.flatMap(({ problem }) => problem ?? []));
     return problem instanceof RejectedRecordsProblem ? this.#locate(problem) : problem;
   }
 
   /** The number of records that were not written, or may not have been written. */
   get failedCount(): number {
-    return this.#writes.reduce((sum, { problem, records }) => sum + (problem === undefined ? 0 : records.length), 0);
+    return this.#batches.reduce((sum, { problem, count }) => sum + (problem === undefined ? 0 : count), 0);
   }
 
   /** The offset after the last record. Only valid if all records have the same partition. */
   get endOffset(): bigint {
-    const { baseOffset, records } = this.#writes.at(-1)!;
-    return baseOffset + BigInt(records.length);
+    const { baseOffset, count } = this.#batches.at(-1)!;
+    return baseOffset + BigInt(count);
   }
 
   /** Formats one result per record, in their order. */
@@ -161,17 +163,16 @@ export class RecordWrites {
 
   /** Returns a copy of the error that says which record of the request was the first to be rejected. */
   #locate(problem: RejectedRecordsProblem): HttpProblem {
+    const hasProblem = (batch: WrittenBatch) => batch.problem === problem;
+    const write = this.#writes.values().find(({ batches }) => batches.some(hasProblem))!;
     let [left = 0] = problem.reasons.keys();
-    const index = (this.#options.firstIndex ?? 0) + this.#order.findIndex((write) => write.problem === problem && left-- === 0);
+    for (const { count } of write.batches.slice(0, write.batches.findIndex(hasProblem))) left += count;
+    const index = (this.#options.firstIndex ?? 0) + this.#order.findIndex((each) => each === write && left-- === 0);
     return new HttpProblem(problem.status, problem.code, `Record ${index + 1}: ${problem.message}`, { details: { index } });
   }
 
-  /**
-   * Whether the records for one partition may be split into several batches. False for requests with an `Idempotency-Key` or `If-Match`
-   * header.
-   */
-  get #mayUseSeveralBatches(): boolean {
-    return this.#options.identity === undefined && this.#options.expectedEndOffset === undefined;
+  get #batches(): WrittenBatch[] {
+    return [...this.#writes.values()].flatMap(({ batches }) => batches);
   }
 
   #partitionOf({ partition, key }: ParsedRecord, bytes: number): number {
@@ -203,8 +204,7 @@ export class RecordWrites {
     let series = this.#series.get(partition);
     if (series === undefined) this.#series.set(partition, (series = {}));
     const write = new PartitionWrite(this.#options, partition, series);
-    this.#writes.push(write);
-    this.#latest.set(partition, write);
+    this.#writes.set(partition, write);
     return write;
   }
 }
@@ -212,9 +212,4 @@ export class RecordWrites {
 /** Returns the first error whose write has an unknown outcome, or else the first error. */
 export function mostImportantProblem(problems: readonly HttpProblem[]): HttpProblem | undefined {
   return problems.find(hasUnknownOutcome) ?? problems[0];
-}
-
-/** Whether the next record, with this size, needs a new batch. */
-function isFull({ bytes, records }: PartitionWrite, nextBytes: number): boolean {
-  return bytes + nextBytes > maxBatchBytes || records.length === maxBatchRecords;
 }

@@ -85,17 +85,31 @@ describe('text and times as people send them', () => {
   });
 });
 
+test('a batch that is too large for its topic is split, and each record gets its own result', async () => {
+  const tooLarge = 'MESSAGE_TOO_LARGE';
+  failWith(tooLarge, undefined, tooLarge, undefined, tooLarge, tooLarge);
+
+  const { status, body } = await post(['a', 'b', 'c', 'large', 'e'].map((value) => ({ value })));
+
+  const results = body.results.map((result: { offset?: number; error?: { code: string } }) => result.offset ?? result.error?.code);
+  expect([status, results, values()]).toEqual([413, [0, 1, 2, tooLarge, tooLarge], ['a', 'b', 'c']]);
+});
+
 describe('records that the leader rejects', () => {
   beforeEach(() => {
     backend.addTopic('bills', 2);
     backend.intercept = ({ api, request }) => {
       if (api !== 'Produce') return undefined;
-      const [batch] = batchesIn((request as ProduceRequest).topicData[0]!.partitionData[0]!.records!);
-      const recordErrors = [...batch!.records()].flatMap(({ value }, batchIndex) =>
-        String(value) === 'bad' ? [{ batchIndex, batchIndexErrorMessage: 'field price: missing' }] : [],
-      );
-      const rejected = { index: 0, errorCode: 'INVALID_RECORD', errorMessage: 'rejected', baseOffset: -1n, recordErrors };
-      return recordErrors.length === 0 ? undefined : { responses: [{ partitionResponses: [rejected] }] };
+      const [{ topicId, partitionData }] = (request as ProduceRequest).topicData as [ProduceRequest['topicData'][number]];
+      const partitionResponses = partitionData.map(({ index, records }) => {
+        const [batch] = batchesIn(records!);
+        const recordErrors = [...batch!.records()].flatMap(({ value }, batchIndex) =>
+          String(value) === 'bad' ? [{ batchIndex, batchIndexErrorMessage: 'field price: missing' }] : [],
+        );
+        if (recordErrors.length === 0) return { index, ...backend.appendOnce(topicId, index, records!) };
+        return { index, errorCode: 'INVALID_RECORD', errorMessage: 'rejected', baseOffset: -1n, recordErrors };
+      });
+      return { responses: [{ partitionResponses }] };
     };
   });
 
