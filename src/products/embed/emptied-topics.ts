@@ -9,6 +9,9 @@ import { retryUntil } from './wait-until.ts';
 
 const deletionTimeoutMs = 5_000;
 
+/** The brokers and their metadata. For a loop over many topics, read these getters of the cluster only once. */
+export type ClusterState = Pick<DirectCluster, 'image' | 'reachableBrokers'>;
+
 /**
  * The topics that the last reset has only emptied, because clients still use them. A lagging consumer may fetch an offset that the reset
  * has deleted. The brokers then skip the deleted range without an error, as after a compaction. With OFFSET_OUT_OF_RANGE, the consumer
@@ -59,10 +62,16 @@ export function hasShapeOf({ partitions: existing }: TopicImage, { partitions, r
   return (partitions ?? existing.length) === existing.length && (replicationFactor ?? replicas) === replicas;
 }
 
-/** Gives an existing topic exactly the configs of its description. @throws KafkaError */
-export async function restoreConfigs(cluster: DirectCluster, { name, configs }: DescribedTopic): Promise<void> {
+/** Returns the names of the configs in which a topic differs from its description. */
+export function changedConfigs(cluster: ClusterState, { name, configs }: DescribedTopic): string[] {
   const current = cluster.image.configs.of('topic', name);
-  const changed = [...current.keys(), ...configs.keys()].filter((config) => current.get(config) !== configs.get(config));
+  return [...current.keys(), ...configs.keys()].filter((config) => current.get(config) !== configs.get(config));
+}
+
+/** Gives an existing topic exactly the configs of its description. @throws KafkaError */
+export async function restoreConfigs(cluster: DirectCluster, topic: DescribedTopic): Promise<void> {
+  const { name, configs } = topic;
+  const changed = changedConfigs(cluster, topic);
   if (changed.length > 0)
     await alterSettings(
       cluster,
@@ -73,17 +82,22 @@ export async function restoreConfigs(cluster: DirectCluster, { name, configs }: 
 
 /** Whether a partition is known to have no records. */
 export function isEmpty(cluster: DirectCluster, topic: string, index: number): boolean {
+  const log = findLog(cluster, topic, index);
+  return log !== undefined && log.logStartOffset === log.logEndOffset;
+}
+
+/** Returns the leader's log of a partition; undefined if the partition has no reachable leader. */
+export function findLog(cluster: ClusterState, topic: string, index: number): Partition['log'] | undefined {
   try {
-    const { log } = leaderOf(cluster, topic, index);
-    return log.logStartOffset === log.logEndOffset;
+    return leaderOf(cluster, topic, index).log;
   } catch (error) {
-    if (error instanceof KafkaError) return false;
+    if (error instanceof KafkaError) return undefined;
     throw error;
   }
 }
 
 /** @throws KafkaError if the partition has no reachable leader */
-export function leaderOf(cluster: DirectCluster, topic: string, index: number): Partition {
+export function leaderOf(cluster: ClusterState, topic: string, index: number): Partition {
   const leader = cluster.image.topics.byName(topic)?.partitions[index]?.leader;
   const broker = cluster.reachableBrokers.find(({ id }) => id === leader)?.broker;
   if (broker === undefined) throw new KafkaError('LEADER_NOT_AVAILABLE', `${topic}-${index} has no leader`);

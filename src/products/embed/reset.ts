@@ -15,6 +15,7 @@ import { untilAllMarkersWritten } from './ending-transactions.ts';
 import { resetGroups } from './groups.ts';
 import { removeOtherAccess } from './security/restore-access.ts';
 import { replaceTopics } from './topics.ts';
+import type { UntouchedTopics } from './untouched-topics.ts';
 import { waitUntil } from './wait-until.ts';
 
 /**
@@ -69,15 +70,16 @@ export interface ResetParts {
   readonly direct: DirectCluster;
   readonly clients: ClientActivity;
   readonly emptied: EmptiedTopics;
+  readonly untouched: UntouchedTopics;
 }
 
 /**
  * Resets a cluster to the topics, schemas, seed records, users and ACLs of a description. No open transactions or dynamic configs remain.
  * Running applications keep working: their consumers stay in their groups, their topics are emptied instead of deleted, and their
- * transactional ids keep the same producer ids.
+ * transactional ids keep the same producer ids. Topics that are still as they were created stay as they are.
  */
 export async function resetState(
-  { direct: cluster, brokers, clients, emptied }: ResetParts,
+  { direct: cluster, brokers, clients, emptied, untouched }: ResetParts,
   description: Description,
   { keepSchemas }: { readonly keepSchemas: boolean },
 ): Promise<void> {
@@ -90,29 +92,35 @@ export async function resetState(
   // Let the event loop process pending socket events first, because the previous test may just have closed its clients.
   await cluster.clock.nextTurn();
   await cluster.clock.nextTurn();
+  await untilSameMetadata(cluster);
+  const unchanged = await untouched.find(cluster, description);
   const members = await resetGroups(cluster, clients);
   const inUse = clients.topicsInUse(members.map(({ memberId }) => memberId));
   for (const { topic } of members.flatMap(({ partitions }) => partitions ?? [])) inUse.add(topic);
   for (const name of ofRegistry) inUse.delete(name);
 
-  const declared = new Map(description.topics.map((topic) => [topic.name, topic]));
-  const isUntouched = keepSchemas ? isSystemTopic : isInternalTopic;
-  const existing = cluster.image.topics.all().filter(({ name }) => !isUntouched(name));
+  // A running consumer gets the seed records again in each test.
+  for (const { name, records } of description.topics) if (records.length > 0 && inUse.has(name)) unchanged.delete(name);
+  const topics = description.topics.filter(({ name }) => !unchanged.has(name));
+  const declared = new Map(topics.map((topic) => [topic.name, topic]));
+  const isInternal = keepSchemas ? isSystemTopic : isInternalTopic;
+  const existing = cluster.image.topics.all().filter(({ name }) => !isInternal(name) && !unchanged.has(name));
   const kept = existing.filter(
     (topic) => inUse.has(topic.name) && (!declared.has(topic.name) || hasShapeOf(topic, declared.get(topic.name)!)),
   );
   const keptNames = new Set(kept.map(({ name }) => name));
   // Also delete declared topics that do not exist yet, because a client may auto-create them before the DeleteTopics request arrives.
   const deleted = [...new Set([...existing.map(({ name }) => name), ...declared.keys()])].filter((name) => !keptNames.has(name));
-  const { restored = [], created = [] } = Object.groupBy(description.topics, ({ name }) => (keptNames.has(name) ? 'restored' : 'created'));
+  const { restored = [], created = [] } = Object.groupBy(topics, ({ name }) => (keptNames.has(name) ? 'restored' : 'created'));
   await Promise.all([
     replaceTopics(cluster, deleted, created),
     emptied.empty(cluster, kept),
     ...restored.map((topic) => restoreConfigs(cluster, topic)),
   ]);
   emptied.undeclared = new Set([...keptNames].filter((name) => !declared.has(name)));
-  await applySetUp(cluster, description, { emptied: keptNames });
-  clients.reset(deleted);
+  await applySetUp(cluster, { ...description, topics }, { emptied: keptNames });
+  untouched.noteCreated(cluster, created, description);
+  clients.reset([...deleted, ...[...unchanged].filter((name) => !inUse.has(name))]);
 }
 
 /**

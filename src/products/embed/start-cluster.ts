@@ -41,6 +41,7 @@ import { removeOtherAccess } from './security/restore-access.ts';
 import { checkSecureData } from './security/secure-backup.ts';
 import { readManifest, restoreBroker, type SnapshotManifest } from './snapshot.ts';
 import { TemporaryDirectory } from './temporary-directory.ts';
+import { UntouchedTopics } from './untouched-topics.ts';
 import { warn } from './warn.ts';
 
 const defaultHost = '127.0.0.1';
@@ -98,7 +99,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<KafkaC
 
 async function startBrokers(
   brokers: readonly EmbeddedBroker[],
-  { direct, borrowedDirectory, security }: Pick<ClusterParts, 'direct' | 'borrowedDirectory' | 'security'>,
+  { direct, borrowedDirectory, security, untouched }: Pick<ClusterParts, 'direct' | 'borrowedDirectory' | 'security' | 'untouched'>,
   description: Description,
   options: ClusterOptions,
   startedAt: number,
@@ -111,10 +112,12 @@ async function startBrokers(
   for (const note of description.notes) warn(logger, note);
   if (borrowedDirectory === undefined) await removeOtherAccess(direct, description);
   security?.refuseBrokerName(direct.image.scramCredentials.users());
+  const missing = description.topics.filter(({ name }) => direct.image.topics.byName(name) === undefined);
   await Promise.all([
     applySetUp(direct, description, { warn: (message) => warn(logger, message) }),
     untilCoordinatorsLoaded(direct, remainingMs(), signal),
   ]);
+  untouched.noteCreated(direct, missing, description);
   for (const { broker } of brokers) broker?.admitClients();
 }
 
@@ -235,6 +238,7 @@ function createBrokers(
     faults,
     clients,
     emptied,
+    untouched: new UntouchedTopics(),
     security,
     data,
     isPersistent: directory !== undefined && temporaryDirectory === undefined,
