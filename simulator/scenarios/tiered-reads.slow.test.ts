@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import { defaultBucketLimits } from '#bucket';
-import { claimRecords, prepareShareGroup } from '#client';
+import { claimRecords, IdleWorkers, prepareShareGroup } from '#client';
 import { configResourceCodes } from '#metadata';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { offsetForLeaderEpoch } from '#protocol/apis/offset-for-leader-epoch.ts';
@@ -79,7 +79,8 @@ scenario('a share group starts with the tiered records', sharing, async (cluster
 
   const topics = [client.metadata.topics.byName('orders')!];
   const options = { groupId: 'workers', memberId: 'member', topics, limits: { records: 2, bytes: 1000 }, waitMs: 0 };
-  const claimed = await cluster.waitFor(claimRecords(client, { ...options, random: bench.client.random, isCancelled: () => false }));
+  const { random } = bench.client;
+  const claimed = await cluster.waitFor(claimRecords(client, { ...options, random, idleWorkers: new IdleWorkers(client, random) }));
 
   expect(claimed?.records.map(({ record }) => String(record.value))).toEqual(['a', 'b']);
 });

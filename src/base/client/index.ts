@@ -117,6 +117,7 @@ export {
   type RecordOutcome,
   renewClaim,
 } from './share/claims.ts';
+export { IdleWorkers } from './share/idle-workers.ts';
 export { prepareShareGroup } from './share/prepare-group.ts';
 export { alterShareOffsets, deleteShareOffsets, shareGroupOffsets } from './share/share-offsets.ts';
 export { blockingRunner, type PayloadRunner, type ResultMemory, type RunnableSchema, SharingRunner } from './thread/payload-runner.ts';

@@ -236,6 +236,31 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
       expect([...waiting]).toEqual([]);
     });
 
+    test('idle workers of several topics get each new record in its first delivery, also after other workers have disconnected', async () => {
+      const topics = [await createTopic(4), await createTopic(2)];
+      const group = `/v1/groups/workers-of-${topics[0]}`;
+      const claims = `${group}/claims?topic=${topics[0]}&topic=${topics[1]}&limit=1`;
+      await send('PATCH', `${group}/config`, { 'share.auto.offset.reset': 'earliest' });
+      await send('POST', `${claims}&wait=1`);
+      const disconnect = new AbortController();
+      const gone = fetch(`${target.url}${claims}&wait=50`, { method: 'POST', signal: disconnect.signal }).catch(() => 'disconnected');
+      const workers = Array.from({ length: 6 }, () => send('POST', `${claims}&wait=50`));
+      await send('POST', `${claims}&wait=1`);
+      disconnect.abort();
+      expect(await gone).toBe('disconnected');
+      await send('POST', `${claims}&wait=0.2`);
+
+      const jobsFor = (partitions: number[]) => partitions.map((partition) => ({ partition, value: 'job' }));
+      await Promise.all([
+        post(`/v1/topics/${topics[0]}/records`, jobsFor([0, 1, 2, 3])),
+        post(`/v1/topics/${topics[1]}/records`, jobsFor([0, 1])),
+      ]);
+
+      const records = (await Promise.all(workers)).flatMap(({ body }) => body.records);
+      expect(records.map(({ deliveryCount }) => deliveryCount)).toEqual([1, 1, 1, 1, 1, 1]);
+      expect(new Set(records.map(({ topic, partition }) => `${topic}-${partition}`)).size).toBe(6);
+    });
+
     test('messages of concurrent requests get consecutive offsets', async () => {
       const topic = await createTopic(1);
 

@@ -4,6 +4,7 @@ import {
   alterSettings,
   type Cluster,
   claimRecords,
+  IdleWorkers,
   isRetriableFailure,
   type KnownTopic,
   prepareShareGroup,
@@ -41,7 +42,8 @@ export class ShareWorkers {
   /** The last errors, including those that `claimRecords` has retried. */
   readonly #recentErrors: { readonly at: number; readonly text: string }[] = [];
   #running: Promise<unknown> = Promise.resolve();
-  #isStopped = false;
+  readonly #stopping = new AbortController();
+  readonly #idleWorkers: IdleWorkers;
   readonly problems: string[] = [];
   /** Records whose acceptance the broker has confirmed. */
   accepted = 0;
@@ -52,6 +54,7 @@ export class ShareWorkers {
       this.#rememberError(`broker ${broker}: ${request}: ${errorCode}: ${errorMessage}`);
     });
     this.#options = { ...options, cluster };
+    this.#idleWorkers = new IdleWorkers(cluster, options.random);
   }
 
   /** Creates the group, and starts the workers. */
@@ -80,13 +83,13 @@ export class ShareWorkers {
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true;
+    this.#stopping.abort();
     await this.#running;
   }
 
   async #work(): Promise<void> {
     const { cluster, topic } = this.#options;
-    while (!this.#isStopped && this.problems.length === 0) {
+    while (!this.#stopping.signal.aborted && this.problems.length === 0) {
       try {
         const { topics } = await readMetadata(cluster, [topic]);
         const known = topics.get(topic);
@@ -103,8 +106,8 @@ export class ShareWorkers {
 
   async #claimOnce(topic: KnownTopic): Promise<void> {
     const { cluster, history, groupId, random } = this.#options;
-    const options = { groupId, memberId: random.uuid(), topics: [topic], limits, waitMs, random, isCancelled: () => this.#isStopped };
-    const claimed = await claimRecords(cluster, options);
+    const options = { groupId, memberId: random.uuid(), topics: [topic], limits, waitMs, random };
+    const claimed = await claimRecords(cluster, { ...options, idleWorkers: this.#idleWorkers, signal: this.#stopping.signal });
     if (claimed === undefined) return;
     const released = new Set<string>();
     const accepted = claimed.records.flatMap(({ partition, record, deliveryCount }) => {

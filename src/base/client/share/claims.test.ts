@@ -5,8 +5,10 @@ import type { ShareAcknowledgeRequest } from '#protocol/apis/share-acknowledge.t
 import { readMetadata } from '../read-metadata.ts';
 import { FakeCluster } from '../testing.ts';
 import { acknowledgeClaim, type Claim, claimRecords, renewClaim } from './claims.ts';
+import { IdleWorkers } from './idle-workers.ts';
 import { prepareShareGroup } from './prepare-group.ts';
 
+const random = new SystemRandom();
 const range = { topic: 'orders', topicId: 'b3JkZXJzLW9mLXRoZS1zaA', partition: 1, firstOffset: 3n, lastOffset: 4n };
 const claim: Claim = { memberId: 'worker', leader: 2, epoch: 1, ranges: [range] };
 
@@ -62,7 +64,7 @@ test('a claim omits records beyond its memory limit, so that the worker cannot a
     api.startsWith('Share') ? { errorCode: 'NONE', responses: [{ topicId: topics[0]!.id, partitions: [partition] }] } : undefined;
   const options = { groupId: 'packers', memberId: 'worker', topics, limits: { records: 4, bytes: 1_000_000 }, waitMs: 0 };
 
-  const claimed = await claimRecords(cluster, { ...options, random: new SystemRandom(), isCancelled: () => false });
+  const claimed = await claimRecords(cluster, { ...options, random, idleWorkers: new IdleWorkers(cluster, random) });
 
   expect(claimed!.records.map(({ record }) => record.offset)).toEqual([1n, 2n, 3n]);
   expect(claimed!.claim.ranges).toMatchObject([{ firstOffset: 1n, lastOffset: 3n }]);

@@ -1,4 +1,4 @@
-import { backoffMs, ignoreError, type Random, sleep } from '#platform';
+import { Backoff, ignoreError, type Random, waitUpTo } from '#platform';
 import { errorSentence, KafkaError, type LogRecord } from '#protocol';
 import { shareAcknowledge } from '#protocol/apis/share-acknowledge.ts';
 import type { ShareFetchResponse } from '#protocol/apis/share-fetch.ts';
@@ -7,10 +7,10 @@ import { decodeBatches } from '../committed-records.ts';
 import { type KnownTopic, partitionOf } from '../metadata.ts';
 import { readMetadata } from '../read-metadata.ts';
 import { isRetriableFailure } from '../retry.ts';
-import { type ShareFetchLimits, ShareSession } from './share-session.ts';
+import type { IdleWorkers, Queue } from './idle-workers.ts';
+import { partitionsOf, type SharedPartition, type ShareFetchLimits, ShareSession } from './share-session.ts';
 
-/** Backoff between polls of an empty queue, and after errors. */
-const pollDelays = { initialMs: 50, maxMs: 500 };
+const retryDelays = { initialMs: 50, maxMs: 500 };
 const maxLostRenewals = 5;
 /**
  * Maximum memory for the decoded records of one claim. If the broker has locked more records than fit, the rest are left out of the claim.
@@ -59,18 +59,17 @@ export interface ClaimedRecord {
   readonly deliveryCount: number;
 }
 
-export interface ClaimOptions {
-  readonly groupId: string;
+export interface ClaimOptions extends Queue {
   /** Member id in the share group. Each claim must use a new id. */
   readonly memberId: string;
-  readonly topics: readonly KnownTopic[];
   readonly limits: ShareFetchLimits;
   /** How long to wait for records. */
   readonly waitMs: number;
+  readonly idleWorkers: IdleWorkers;
   /** Chooses the order in which brokers and partitions are asked for records. */
   readonly random: Random;
-  /** Whether the client has disconnected. If so, no more records are locked for it. */
-  isCancelled(): boolean;
+  /** Abort this signal when the client has disconnected. No more records are then locked for it. */
+  readonly signal?: AbortSignal;
 }
 
 /** A claim with its records, and how long they are locked. */
@@ -91,43 +90,43 @@ export interface ClaimedRecords {
  */
 export async function claimRecords(cluster: Cluster, options: ClaimOptions): Promise<ClaimedRecords | undefined> {
   const { clock, retryTimeoutMs } = cluster;
-  const { waitMs, isCancelled } = options;
+  const { groupId, waitMs, idleWorkers, signal } = options;
   const startedAt = clock.monotonic();
+  const passedMs = () => clock.monotonic() - startedAt;
+  const backoff = new Backoff(retryDelays);
   let { topics } = options;
-  let sessions = openSessions(cluster, options, topics);
-  try {
-    for (let attempts = 0; ; attempts++) {
-      const pauseMs = backoffMs(pollDelays, attempts);
-      let failure: unknown;
-      try {
-        const found = await claimFrom(cluster, sessions, topics, options.limits);
-        if (found !== undefined) {
-          if (isCancelled()) return undefined;
-          sessions = sessions.filter(({ leader }) => leader !== found.claim.leader);
-          return found;
-        }
-      } catch (error) {
-        if (!isRetriableFailure(error)) throw error;
-        failure = error;
-      }
-      const passedMs = clock.monotonic() - startedAt;
-      if (isCancelled() || passedMs >= (failure === undefined ? waitMs : Math.max(waitMs, retryTimeoutMs))) {
-        if (failure !== undefined) throw failure;
-        return undefined;
-      }
-      await sleep(clock, failure === undefined ? Math.min(pauseMs, waitMs - passedMs) : pauseMs);
-      if (failure === undefined) continue;
-      await endAll(sessions);
-      sessions = [];
-      const { topics: current } = await readMetadata(
-        cluster,
-        topics.map(({ name }) => name),
-      );
-      topics = [...current.values()];
-      sessions = openSessions(cluster, options, topics);
+  const claim = (partitions: readonly SharedPartition[]) => claimOnce(cluster, { ...options, topics }, partitions);
+  for (;;) {
+    try {
+      let found = await claim(partitionsOf(topics));
+      while (found === undefined && passedMs() < waitMs && !signal?.aborted)
+        found = await idleWorkers.claimWhenAvailable({ groupId, topics }, { timeoutMs: Math.ceil(waitMs - passedMs()), signal }, claim);
+      return found;
+    } catch (error) {
+      if (!isRetriableFailure(error) || signal?.aborted || passedMs() >= Math.max(waitMs, retryTimeoutMs)) throw error;
     }
+    await waitUpTo(clock, backoff.nextDelayMs(), undefined, signal);
+    const names = topics.map(({ name }) => name);
+    topics = [...(await readMetadata(cluster, names)).topics.values()];
+  }
+}
+
+/** Asks the leaders of the partitions for records, without waiting. Only the session of the claim stays open. */
+async function claimOnce(
+  cluster: Cluster,
+  options: ClaimOptions,
+  partitions: readonly SharedPartition[],
+): Promise<ClaimedRecords | undefined> {
+  const { topics, limits, signal } = options;
+  if (signal?.aborted) return undefined;
+  let sessions = openSessions(cluster, options, partitions);
+  try {
+    const found = await claimFrom(cluster, sessions, topics, limits);
+    if (found === undefined || signal?.aborted) return undefined;
+    sessions = sessions.filter(({ leader }) => leader !== found.claim.leader);
+    return found;
   } finally {
-    await endAll(sessions);
+    await Promise.all(sessions.map((session) => session.end()));
   }
 }
 
@@ -230,20 +229,14 @@ function acknowledgementBatchesOf(range: ClaimedRange, outcomeOf: OutcomeOf) {
  * Creates a share session for each leader, with brokers and partitions in random order. Each claim opens new sessions, and a broker starts
  * with the first partition of a new session. In a fixed order, a backlog in that partition would starve the others.
  */
-function openSessions(cluster: Cluster, { groupId, memberId, random }: ClaimOptions, topics: readonly KnownTopic[]): ShareSession[] {
-  const shuffled = topics
-    .flatMap(({ id, partitions }) =>
-      partitions.map(({ partition, leader }) => ({ topicId: id, partition, leader, rank: random.fraction() })),
-    )
+function openSessions(cluster: Cluster, { groupId, memberId, random }: ClaimOptions, all: readonly SharedPartition[]): ShareSession[] {
+  const shuffled = all
+    .map((partition) => ({ ...partition, rank: random.fraction() }))
     .filter(({ leader }) => leader >= 0)
     .sort((a, b) => a.rank - b.rank);
   return [...Map.groupBy(shuffled, ({ leader }) => leader)].map(
     ([leader, partitions]) => new ShareSession(cluster, leader, { groupId, memberId }, partitions),
   );
-}
-
-async function endAll(sessions: readonly ShareSession[]): Promise<void> {
-  await Promise.all(sessions.map((session) => session.end()));
 }
 
 async function claimFrom(

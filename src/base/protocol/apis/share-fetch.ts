@@ -1,4 +1,4 @@
-import { shareFetchResponseExtensions, shareRequestExtensions } from '../extensions/tagged-fields.ts';
+import { shareFetchRequestExtensions, shareFetchResponseExtensions } from '../extensions/tagged-fields.ts';
 import {
   array,
   bool,
@@ -51,7 +51,7 @@ export const shareFetch = defineApi({
       { unique: ['topicId'] },
     ),
     forgottenTopicsData: array({ topicId: uuid(), partitions: array(int32(), { unique: true }) }, { unique: ['topicId'] }),
-    ...shareRequestExtensions,
+    ...shareFetchRequestExtensions,
   },
   response: {
     throttleTimeMs: int32(),

@@ -201,10 +201,19 @@ export const shareRequestExtensions = {
   backsOff: bool({ versions: '0+', tag: 10_000, default: false }),
 };
 
+/** Fields of a ShareFetch request. */
+export const shareFetchRequestExtensions = {
+  ...shareRequestExtensions,
+  /** The fetch waits until records are available, but locks none. */
+  isWatch: bool({ versions: '0+', tag: 10_001, default: false }),
+};
+
 /** Fields of a ShareFetch response. */
 export const shareFetchResponseExtensions = {
   /** The group's `share.delivery.count.limit`. -1 unless the request has `backsOff`, and the broker knows that field. */
   deliveryCountLimit: int32({ versions: '0+', tag: 10_000, default: -1 }),
+  /** The request has `isWatch`, and the broker knows that field. */
+  isWatch: bool({ versions: '0+', tag: 10_001, default: false }),
 };
 
 const replicaKey = () => ({ id: int32({ default: -1 }), directoryId: uuid() });

@@ -9,6 +9,7 @@ import {
   coordinatorOf,
   createTopic,
   deleteRecordsBefore,
+  IdleWorkers,
   prepareShareGroup,
   withRetry,
 } from '#client';
@@ -189,7 +190,11 @@ test('a share group gets exactly the records that it has not acknowledged', () =
   withOrders(1, async (old) => {
     const claim = async ({ client, image, world: { random } }: TestCluster) => {
       const options = { groupId: 'workers', memberId: random.uuid(), limits: { records: 10, bytes: 1000 }, waitMs: 2000, random };
-      const found = await claimRecords(client, { ...options, topics: [image.topics.byName('jobs')!], isCancelled: () => false });
+      const found = await claimRecords(client, {
+        ...options,
+        topics: [image.topics.byName('jobs')!],
+        idleWorkers: new IdleWorkers(client, random),
+      });
       return { claim: found?.claim, values: found?.records.map(({ record }) => String(record.value)) };
     };
     await createTopic(old.client, { name: 'jobs' });

@@ -23,6 +23,7 @@ import { jsonContentType } from '../errors/problem-format.ts';
 import { decodeParameter, KafkaRecord } from '../records/read-routes.ts';
 import { parseWait } from '../records/wait-parameter.ts';
 import { memoryUsedUpError } from '../request/body-memory.ts';
+import { onResponseEnd } from '../request/response-end.ts';
 import type { RouteContext } from '../route/context.ts';
 import { jsonRoute, type Route, rawRoute } from '../route/route.ts';
 import { oneOf, text } from '../route/schemas.ts';
@@ -111,9 +112,14 @@ export const claimRoutes: readonly Route[] = [
         { title: 'ClaimedRecords' },
       ),
     },
-    async handle({ params, query: { topic: names, limit = defaultRecords, wait = 0, decode = true } }, context, request, reply) {
-      const { cluster, clock } = context;
+    async handle({ params, query: { topic: names, limit = defaultRecords, wait = 0, decode = true } }, context, _request, reply) {
+      const { cluster, clock, idleWorkers, closing } = context;
       const groupId = (params as { group: string }).group;
+      const cancelled = new AbortController();
+      const cancel = () => cancelled.abort();
+      closing.addEventListener('abort', cancel, { signal: cancelled.signal });
+      if (closing.aborted) cancel();
+      onResponseEnd(reply.raw, cancel);
       const claimed = await asRepeatable(async () => {
         const topics = await findTopics(names, context);
         const deadline = clock.monotonic() + Math.min(parseWait(wait), maxWaitMs);
@@ -126,7 +132,8 @@ export const claimRoutes: readonly Route[] = [
           limits: { records: limit, bytes: maxFetchBytes },
           waitMs: Math.max(0, deadline - clock.monotonic()),
           random,
-          isCancelled: () => request.raw.destroyed || context.closing.aborted,
+          idleWorkers,
+          signal: cancelled.signal,
         });
       });
       reply.header('content-type', jsonContentType).header('cache-control', 'no-store');

@@ -1,4 +1,4 @@
-import type { Cluster, KnownTopic } from '#client';
+import type { Cluster, IdleWorkers, KnownTopic } from '#client';
 import type { Metrics } from '#metrics';
 import type { Clock, Logger } from '#platform';
 import type { AclOperation, Resource } from '#protocol';
@@ -35,6 +35,8 @@ export interface RouteContext {
   readonly producer: MessageProducer;
   /** New records of topics, shared by all clients that follow them. */
   readonly tails: TopicTails;
+  /** The claim requests that wait for records. */
+  readonly idleWorkers: IdleWorkers;
   readonly retryTimeouts: RetryTimeouts;
   /** Maximum time that a request waits until the cluster is ready. */
   readonly readyWaitMs: number;

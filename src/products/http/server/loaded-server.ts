@@ -1,9 +1,9 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { type Cluster, ClusterWithTimeouts } from '#client';
+import { type Cluster, ClusterWithTimeouts, IdleWorkers } from '#client';
 import type { Metrics } from '#metrics';
-import type { Address, Clock, Logger } from '#platform';
+import { type Address, type Clock, type Logger, SystemRandom } from '#platform';
 import { type CallerIdentity, connectionOf, type LiveLogin, MemoryBudget } from '#transport';
 import { getOrInsert, Semaphore } from '#util';
 import type { BrokerInfo } from '../backend.ts';
@@ -89,12 +89,13 @@ function createContextFactory(
    * Services that many clients share. They use each client's `LiveCaller` to check its current permissions before writing or delivering its
    * records.
    */
-  const shared = new WeakMap<Cluster, Pick<RouteContext, 'producer' | 'tails'>>();
+  const shared = new WeakMap<Cluster, Pick<RouteContext, 'producer' | 'tails' | 'idleWorkers'>>();
   const sharedServicesOf = (sharedCluster: Cluster) =>
     getOrInsert(shared, sharedCluster, () => {
       const cluster = new ClusterWithTimeouts(sharedCluster, retryTimeouts.leaderMs);
       const tails = new TopicTails({ cluster, memory: memory.shareOf(sharedServicesUser), closing });
-      return { producer: new MessageProducer({ cluster, broker, retryTimeouts }), tails };
+      const idleWorkers = new IdleWorkers(cluster, new SystemRandom());
+      return { producer: new MessageProducer({ cluster, broker, retryTimeouts }), tails, idleWorkers };
     });
   return (request, route, reply) => {
     const client = callerOf(request.socket, request.login);

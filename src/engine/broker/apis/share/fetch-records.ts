@@ -63,7 +63,8 @@ export function findSharePartition(
 }
 
 /**
- * Fetches records until there are some, an error occurs, the maximum wait time has passed, or the client disconnects.
+ * Fetches records until there are some, an error occurs, the maximum wait time has passed, or the client disconnects. A request
+ * with `isWatch` waits in the same way, but locks nothing.
  * @param resultOf creates the result of a partition. The response contains only partitions with a result
  */
 export async function fetchUntilDue(
@@ -77,7 +78,8 @@ export async function fetchUntilDue(
   const { clock, hasBrokerSession, responses, share, configs, image } = dependencies;
   const { caller } = context;
   const startedAt = clock.monotonic();
-  let deadline = startedAt + dependencies.testOverrides.waitMsOf(request, caller);
+  const { isWatch } = request;
+  let deadline = startedAt + (isWatch ? request.maxWaitMs : dependencies.testOverrides.waitMsOf(request, caller));
   const awaitBucket = () => {
     deadline = startedAt + configs.broker(image(), 'remote.fetch.max.wait.ms');
   };
@@ -93,7 +95,7 @@ export async function fetchUntilDue(
       // deliver the same records.
       if (!hasBrokerSession()) changes.retrySoon();
       for (const target of hasBrokerSession() ? order : []) {
-        if (limits.maxRecords <= 0 || limits.maxBytes <= 0) break;
+        if (isWatch ? isDue : limits.maxRecords <= 0 || limits.maxBytes <= 0) break;
         await clock.scheduler.pause();
         try {
           const partition = findSharePartition(target, context, dependencies);
@@ -104,6 +106,10 @@ export async function fetchUntilDue(
           if (opened === undefined) continue;
           changes.watch(partition, opened);
           if (request.shareSessionEpoch === 0) void opened.checkForReset();
+          if (isWatch) {
+            isDue = hasAvailableRecords(partition, opened, member, dependencies);
+            continue;
+          }
           const fetched = await opened.fetchInOrder(() =>
             fetchPartition(partition, opened, member, request, limits, responseMemory, context, dependencies),
           );
@@ -140,6 +146,18 @@ export async function fetchUntilDue(
 /** Whether a member can still receive records: it is connected, its login is valid, and it may read the group. */
 function mayReceive(caller: Caller, groupId: string): boolean {
   return !caller.connection?.closed && caller.hasValidLogin && caller.mayAsFilter('read', { group: groupId });
+}
+
+/** Whether a fetch would find a batch. The batch can still turn out to be a transaction marker, or aborted. */
+function hasAvailableRecords(
+  partition: Partition,
+  opened: OpenSharePartition,
+  { groupId }: ShareGroupMember,
+  { configs, image }: ShareDependencies,
+): boolean {
+  const readsCommitted = configs.group(image(), groupId, 'share.isolation.level') === 'read_committed';
+  const fetchOffset = opened.nextOffset(partition.logStartOffset);
+  return fetchOffset !== undefined && fetchOffset < (readsCommitted ? partition.lastStableOffset : partition.highWatermark);
 }
 
 /** Reads records, starting at the first available record, and locks them for the member. Skips batches without records to deliver. */

@@ -70,12 +70,12 @@ export const handleShareFetch = handler(
     });
     if (partitions === undefined) share.sessions.end(groupId, memberId);
     // A request that renews locks gets no records, because the member is still busy (KIP-1222).
-    else if (!request.isRenewAck && request.maxRecords > 0) {
+    else if (!request.isRenewAck && (request.maxRecords > 0 || request.isWatch)) {
       await fetchUntilDue([...partitions], request, member, (target) => results.of(target), context, dependencies);
       caller.authorize('read', { group: groupId });
       results.removeForbidden(caller, image());
     }
-    return results.toResponse(member, dependencies);
+    return { ...results.toResponse(member, dependencies), isWatch: request.isWatch };
   },
 );
 

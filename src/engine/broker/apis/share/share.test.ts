@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { StateMemory } from '#coordinators';
 import { configRecord, newLeaderRecord, removeTopicRecord, topicRecords } from '#metadata/testing.ts';
 import { sleep } from '#platform';
-import { buildEndTransactionMarker, KafkaError, type RequestInput } from '#protocol';
+import { buildEndTransactionMarker, buildRecordBatch, KafkaError, type RequestInput } from '#protocol';
 import { alterShareGroupOffsets } from '#protocol/apis/alter-share-group-offsets.ts';
 import { deleteGroups } from '#protocol/apis/delete-groups.ts';
 import { deleteShareGroupOffsets } from '#protocol/apis/delete-share-group-offsets.ts';
@@ -317,6 +317,58 @@ describe('share groups', () => {
 
     expect(fetched).toEqual(['0-0 x1', '2-2 x1', '4-4 x1']);
     expect(broker.world.nowMs - startedAt).toBeLessThan(1_000);
+  });
+
+  describe('a watch', () => {
+    const watchOptions = { isWatch: true, maxRecords: 0, maxBytes: 0, maxWaitMs: 50_000 };
+    const transaction = { producerId: 5n, producerEpoch: 0 };
+
+    /** Runs a watch and an event 2 s after its start. Returns how many whole seconds the watch has waited. */
+    async function secondsWatched(event: () => unknown): Promise<number> {
+      const startedAt = broker.world.nowMs;
+      let endedAt: number | undefined;
+      const watching = Promise.resolve(broker.dispatch(shareFetch, 2, fetchRequest('watcher', 0, watchOptions))).then(() => {
+        endedAt = broker.world.nowMs;
+      });
+      await broker.pass(2_000);
+      await event();
+      await broker.done(watching);
+      return Math.floor((endedAt! - startedAt) / 1000);
+    }
+
+    test('returns when a record arrives, and leaves its first delivery to a member', async () => {
+      await join('a');
+      await fetch('a', 0);
+
+      expect(await secondsWatched(() => broker.appendCommitted(buildBatch(['new'])))).toBe(2);
+
+      expect(await fetch('watcher', 1, watchOptions)).toMatchObject({ isWatch: true, responses: [] });
+      expect(offsetsIn(await fetch('a', 1))).toEqual(['0-0 x1']);
+    });
+
+    test.each([
+      { cause: 'a member releases it', seconds: 2, event: () => acknowledge('a', 2, 0n, 0n, release) },
+      { cause: 'its lock expires', seconds: 30, event: () => broker.pass(1) },
+    ])('waits while the only record is locked, and returns when $cause', async ({ seconds, event }) => {
+      await join('a');
+      await fetch('a', 0);
+      await broker.appendCommitted(buildBatch(['one']));
+      await fetch('a', 1);
+
+      expect(await secondsWatched(event)).toBe(seconds);
+    });
+
+    test('of a read_committed group waits until the transaction commits', async () => {
+      broker.commitMetadata(configRecord(32, 'workers', 'share.isolation.level', 'read_committed'));
+      await join('a');
+      await fetch('a', 0);
+      await broker.appendCommitted(
+        buildRecordBatch({ ...transaction, baseSequence: 0, isTransactional: true, records: [{ value: null }] }),
+      );
+      const marker = buildEndTransactionMarker({ ...transaction, type: 'COMMIT', coordinatorEpoch: 1, timestamp: 0 });
+
+      expect(await secondsWatched(() => broker.appendCommitted(marker))).toBe(2);
+    });
   });
 
   test('a fetch that waits gets records as soon as they are committed', async () => {
