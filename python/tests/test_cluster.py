@@ -35,6 +35,24 @@ def test_values_are_text_json_or_tombstones(kafka: KafkaCluster) -> None:
     assert records[2].json() == {"base64": "AA=="}
 
 
+def test_produce_writes_100_000_records_to_one_partition(kafka: KafkaCluster) -> None:
+    values = [f"{number:020}".encode() for number in range(100_000)]
+
+    offsets = [kafka.produce("orders", value, partition=0).offset for value in values]
+
+    assert offsets == list(range(100_000))
+    assert [record.value for record in kafka.records("orders")] == values
+
+
+@pytest.mark.parametrize("kill", [False, True])
+def test_produce_does_not_use_a_connection_that_a_broker_has_closed(kafka: KafkaCluster, kill: bool) -> None:
+    kafka.produce("orders", "before", partition=0)
+    kafka.stop_broker(1, kill=kill)
+    kafka.start_broker(1)
+
+    assert kafka.produce("orders", "after", partition=0) == Position(0, 1)
+
+
 def test_records_reads_all_pages(kafka: KafkaCluster) -> None:
     producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
     for number in range(3000):

@@ -2,16 +2,15 @@ from __future__ import annotations
 
 import json
 import os
-import ssl
 import sys
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from contextlib import AbstractContextManager, ExitStack, closing
+from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
-from http.client import HTTPConnection, HTTPSConnection
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar, Union, cast
 from urllib.parse import quote
 
+from ._connections import Connections
 from ._database import wrap_database
 from ._errors import ClusterError, timeout_error
 from ._program import ClusterProcess
@@ -28,7 +27,6 @@ _Schema = Union[str, "os.PathLike[str]", Mapping[str, Any]]
 Schemas = Mapping[str, Union[_Schema, Sequence[_Schema]]]
 """For each subject a file, a dict or a list of versions: `{"orders-value": "order.avsc", "a": {"schema": {...}}}`."""
 
-_HTTP_TIMEOUT_SECONDS = 60
 _MAX_WAIT_MS = 10_000
 _TOPIC_POLL_SECONDS = 0.01
 _WORDING = {
@@ -87,6 +85,7 @@ class KafkaCluster:
         self._scheme = "http"
         self._stopped: set[int] = set()
         self._settings: dict[str | None, Any] = {}
+        self._connections = Connections()
         self._services = Services()
         self._is_explored = False
 
@@ -132,6 +131,7 @@ class KafkaCluster:
             process, self._process = self._process, None
             self._stopped.clear()
             self._settings.clear()
+            self._connections.close()
             if process is not None:
                 process.close()
 
@@ -334,7 +334,7 @@ class KafkaCluster:
         headers = {} if body is None else {"content-type": "application/json"}
         if "authorization" in settings:
             headers["authorization"] = settings["authorization"]
-        with closing(_connect(self._http_address(), settings.get("ca"))) as connection:
+        with self._connections.borrow(self._http_address(), settings.get("ca")) as connection:
             connection.request(method, path, None if body is None else json.dumps(body).encode(), headers)
             response = connection.getresponse()
             text = response.read()
@@ -399,12 +399,6 @@ class KafkaCluster:
         if self._process is None:
             raise ClusterError("The cluster is not running. Use `with KafkaCluster() as kafka:`, or call start().")
         return self._process
-
-
-def _connect(address: str, ca: str | None) -> HTTPConnection:
-    if ca is None:
-        return HTTPConnection(address, timeout=_HTTP_TIMEOUT_SECONDS)
-    return HTTPSConnection(address, timeout=_HTTP_TIMEOUT_SECONDS, context=ssl.create_default_context(cadata=ca))
 
 
 def _without_none(**values: object) -> dict[str, object]:
