@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.*;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.errors.*;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -50,6 +51,17 @@ class ClusterTest {
         assertArrayEquals(bytes, record.headerBytes("b"));
         assertEquals(List.of(2, time, "ü\n"), List.of(record.partition(), record.timestamp(), record.header("t")));
         assertEquals(List.of("b", "t"), record.headerNames());
+    }
+
+    @Test
+    void produceWrites100000RecordsToOnePartition(TestCluster kafka) {
+        var values = IntStream.range(0, 100_000).mapToObj("%020d"::formatted).toList();
+
+        for (int offset = 0; offset < values.size(); offset++) {
+            assertEquals(new Position(0, offset), kafka.produce(InputRecord.of("orders", values.get(offset)).partition(0)));
+        }
+
+        assertEquals(values, kafka.records("orders").stream().map(StoredRecord::value).toList());
     }
 
     @Test
