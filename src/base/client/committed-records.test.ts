@@ -1,6 +1,6 @@
-import { expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { NodeClock } from '#platform';
-import { buildEndTransactionMarker, buildRecordBatch } from '#protocol';
+import { buildEndTransactionMarker, buildRecordBatch, RecordBatch, type RecordReader } from '#protocol';
 import { MemoryBudget } from '#transport';
 import { type DecodeOptions, decodeBatches } from './committed-records.ts';
 
@@ -12,6 +12,8 @@ const marker = (type: 'COMMIT' | 'ABORT', baseOffset: bigint) =>
   buildEndTransactionMarker({ ...producer, type, coordinatorEpoch: 0, timestamp: 0, baseOffset });
 
 const server = { clock: new NodeClock(), decompression: new MemoryBudget(0).decompression };
+
+afterEach(() => void vi.restoreAllMocks());
 
 async function read(bytes: Buffer, aborted: { producerId: bigint; firstOffset: bigint }[], from = 0n, options?: DecodeOptions) {
   return (await decodeBatches(server, { records: bytes, abortedTransactions: aborted }, from, options)).map(({ records, nextOffset }) => ({
@@ -112,4 +114,60 @@ test.each([
   const [batch] = await decodeBatches({ ...server, decompression }, fetched, BigInt(row.records - 1));
 
   expect(batch!.isTooLarge).toBe(row.isTooLarge);
+});
+
+const numbers = (prefix: string, length = 5_000) => Array.from({ length }, (_, index) => record(`${prefix}${index}`));
+
+/** Returns a function that tells how many batches were decompressed since this call. */
+function countDecompressions(): () => number {
+  const { mock } = vi.spyOn(RecordBatch.prototype, 'decompress');
+  return () => mock.contexts.filter((batch) => (batch as RecordBatch).compression !== 'none').length;
+}
+
+test.each([
+  { what: 'an offset', from: 4_000n, options: { maxRecords: 1 } },
+  { what: 'a wanted offset', from: 0n, options: { wanted: [{ firstOffset: 4_000n, lastOffset: 4_000n }] } },
+])('a read of $what in a large batch does not parse the records before it', async ({ from, options }) => {
+  const bytes = buildRecordBatch({ records: numbers('') });
+  const parsed = vi.spyOn(Object.getPrototypeOf(new RecordBatch(bytes).read(undefined as never)) as RecordReader, 'next');
+
+  const [batch] = await read(bytes, [], from, options);
+
+  expect(batch!.texts).toEqual(['4000']);
+  expect(parsed.mock.calls.length).toBeLessThan(10);
+});
+
+test('a server decompresses a batch once for many reads inside it', async () => {
+  const bytes = buildRecordBatch({ records: numbers('once '), compression: 'zstd' });
+  const decompressions = countDecompressions();
+
+  for (let offset = 1; offset < 5_000; offset += 500)
+    expect(await read(bytes, [], BigInt(offset), { maxRecords: 1 })).toEqual([
+      { texts: [`once ${offset}`], nextOffset: BigInt(offset + 1) },
+    ]);
+
+  expect(decompressions()).toBe(1);
+  expect(server.decompression.usedBytes).toBe(0);
+});
+
+test('a cached batch is not returned for another batch with the same header and checksum', async () => {
+  const [cached, other] = ['a', 'b'].map((prefix) => buildRecordBatch({ records: numbers(prefix), compression: 'lz4' }));
+  cached!.copy(other!, 17, 17, 21);
+  await read(cached!, [], 1n, { maxRecords: 1 });
+
+  expect((await read(other!, [], 1n, { maxRecords: 1 }))[0]!.texts).toEqual(['b1']);
+});
+
+test('the cache of decompressed batches evicts the least recently used batch', async () => {
+  const batches = Array.from({ length: 20 }, (_, index) =>
+    buildRecordBatch({ records: numbers(`${index}`.repeat(1_000).slice(0, 1_000) + index, 1_000), compression: 'zstd' }),
+  );
+  const readInside = (index: number) => read(batches[index]!, [], 1n, { maxRecords: 1 });
+  for (const index of batches.keys()) await readInside(index);
+  const decompressions = countDecompressions();
+
+  await readInside(19);
+  expect(decompressions()).toBe(0);
+  await readInside(0);
+  expect(decompressions()).toBe(1);
 });

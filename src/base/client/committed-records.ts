@@ -8,10 +8,12 @@ import {
   type LogRecord,
   type MemoryLease,
   type RecordBatch,
+  type RecordReader,
   withMemory,
 } from '#protocol';
 import type { Steps } from '#util';
 import type { Cluster } from './cluster.ts';
+import { DecompressedBatches } from './decompressed-batches.ts';
 
 /** The records of one batch, or of a part of it, that a read_committed consumer may read. */
 export interface ReadBatch {
@@ -101,6 +103,7 @@ class Decoding {
   readonly #memory: MemoryLease;
   readonly #maxBatchBytes: number | undefined;
   readonly #maxRecordBytes: number;
+  readonly #cache: DecompressedBatches | undefined;
   readonly #offset: bigint;
   #spanIndex = 0;
   #bytes = 0;
@@ -110,6 +113,7 @@ class Decoding {
     this.#offset = offset;
     this.#options = options;
     this.#memory = memory;
+    this.#cache = account && DecompressedBatches.of(account);
     this.#maxBatchBytes = account && maxDecompressedBytesOf(account);
     this.#maxRecordBytes = account === undefined ? Number.POSITIVE_INFINITY : maxRecordBytesOf(account);
   }
@@ -135,17 +139,19 @@ class Decoding {
     return batches;
   }
 
-  *#decode(batch: RecordBatch): Steps<ReadBatch> {
+  *#decode(stored: RecordBatch): Steps<ReadBatch> {
+    const batch = this.#cache?.find(stored) ?? stored;
     const reader = batch.read(this.#memory, this.#maxBatchBytes);
+    if (this.#cache !== undefined && this.#readsMiddleOf(batch)) yield* this.#cache.add(batch, reader);
     const records: LogRecord[] = [];
     let { nextOffset } = positionAfter(batch);
-    while (yield* reader.next()) {
+    while (yield* this.#next(reader, batch)) {
       const { offset, decodedBytes } = reader;
       if (this.#stopsAt(offset)) {
         nextOffset = offset;
         break;
       }
-      if (offset < this.#offset || !this.#wantsAny(offset, offset)) continue;
+      if (!this.#wantsAny(offset, offset)) continue;
       const record = yield* reader.decode();
       if ((record.key?.length ?? 0) + (record.value?.length ?? 0) > this.#maxRecordBytes)
         throw new KafkaError('MESSAGE_TOO_LARGE', `a record has more than ${this.#maxRecordBytes} bytes`);
@@ -158,6 +164,21 @@ class Decoding {
     // The records of an uncompressed batch share the batch's buffer, so they keep the whole batch in memory.
     const bytes = reader.decodedBytes + (batch.compression === 'none' && records.length > 0 ? batch.sizeInBytes : 0);
     return { ...positionAfter(batch), records, bytes, nextOffset };
+  }
+
+  /** Moves to the next record that may be wanted, or at which decoding stops. */
+  #next(reader: RecordReader, { lastOffset }: RecordBatch): Steps<boolean> {
+    const { wanted, end } = this.#options;
+    if (wanted === undefined) return reader.count === 0 ? reader.seek(this.#offset) : reader.next();
+    let offset = wanted[this.#spanIndex]?.firstOffset ?? lastOffset;
+    if (end !== undefined && end < offset) offset = end;
+    return reader.seek(offset > this.#offset ? offset : this.#offset);
+  }
+
+  /** Whether this read starts and ends inside the batch. If so, the client probably reads the batch in many parts. */
+  #readsMiddleOf({ baseOffset, lastOffset }: RecordBatch): boolean {
+    const { maxRecords = Number.POSITIVE_INFINITY, end } = this.#options;
+    return this.#offset > baseOffset && (maxRecords <= lastOffset - this.#offset || (end !== undefined && end <= lastOffset));
   }
 
   #stopsAt(offset: bigint): boolean {

@@ -90,3 +90,22 @@ test.each([
     }),
   );
 });
+
+test('seeking finds the same record as reading one by one, also across chunks and offset gaps', () => {
+  const cases = fc.tuple(fc.array(arbitraryRecord, { minLength: 1, maxLength: 20 }), fc.integer({ min: 1, max: 400 }), fc.nat(3));
+  fc.assert(
+    fc.property(cases, fc.array(fc.bigInt(0n, 90n), { maxLength: 4 }), ([given, pieceBytes, gap], targets) => {
+      const records = given.map((record, index) => ({ ...record, offset: BigInt(5 + index * (gap + 1)) }));
+      const plain = new RecordBatch(buildRecordBatch({ baseOffset: 5n, records }));
+      for (const batch of [plain, inPieces(plain.buffer, 'lz4', pieceBytes)]) {
+        const reader = batch.read(new MemoryLease(undefined));
+        const rest = plain.records();
+        for (const target of targets) {
+          let expected = rest.next().value;
+          while (expected && expected.offset < target) expected = rest.next().value;
+          expect(finishSteps(reader.seek(target)) ? finishSteps(reader.decode()) : undefined).toEqual(expected);
+        }
+      }
+    }),
+  );
+});

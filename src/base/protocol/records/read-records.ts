@@ -4,7 +4,7 @@ import type { Decompressor } from '../compression/decompressor.ts';
 import { chunkBytes, noBytes } from '../compression/format.ts';
 import { KafkaError } from '../errors.ts';
 import type { TimestampType } from './layout.ts';
-import { type RecordObserver, RecordScan } from './scan-records.ts';
+import { type RecordObserver, RecordScan, skipRecords } from './scan-records.ts';
 import { VarintReader } from './varint.ts';
 
 /** A header of a record. A record can have several headers with the same key. */
@@ -216,6 +216,21 @@ export class RecordReader {
     yield;
     if (content.available < maxPrefixBytes) yield* content.fill(maxPrefixBytes);
     this.#readPrefix();
+    return true;
+  }
+
+  /**
+   * Like {@link next}, but moves on to the first record at or after `offset`. This is much faster than {@link next}, because it does not
+   * validate the contents of the skipped records.
+   */
+  *seek(offset: bigint): Steps<boolean> {
+    const { baseOffset, lastOffsetDelta, recordCount } = this.#batch;
+    const offsetDelta = Math.min(Number(offset - baseOffset), lastOffsetDelta + 1);
+    do {
+      if (this.#isInRecord) yield* this.#readBody();
+      skipRecords(this, offsetDelta, recordCount);
+      if (!(yield* this.next())) return false;
+    } while (this.offsetDelta < offsetDelta);
     return true;
   }
 

@@ -118,6 +118,40 @@ export class RecordScan {
   }
 }
 
+/**
+ * Skips the records in the next chunk of `content` whose offset delta is below `offsetDelta`, and updates `reader`. Reads only the length
+ * and the offset of each record. Stops early at a record that is unusual, or not completely in the chunk.
+ * @param recordCount number of records in the batch
+ */
+export function skipRecords(
+  reader: { readonly content: { readonly bytes: Buffer; at: number }; count: number; offsetDelta: number },
+  offsetDelta: number,
+  recordCount: number,
+): void {
+  const { content } = reader;
+  const { bytes } = content;
+  const chunkEnd = Math.min(bytes.length, content.at + chunkBytes);
+  let { count, offsetDelta: previous } = reader;
+  let start = content.at;
+  for (; count < recordCount && start < chunkEnd; count++) {
+    const size = readZigzag(bytes, start);
+    let at = start + sizeOf(size);
+    const end = at + (size >>> 1);
+    if (size & 1 || end > chunkEnd) break;
+    // Skip the attributes and the timestamp.
+    for (at += 2; at < end && bytes[at - 1]! >= 0x80; ) at++;
+    if (at >= end) break;
+    const zigzag = readZigzag(bytes, at);
+    const delta = zigzag >>> 1;
+    if (zigzag & 1 || delta <= previous || delta >= offsetDelta) break;
+    previous = delta;
+    start = end;
+  }
+  content.at = start;
+  reader.count = count;
+  reader.offsetDelta = previous;
+}
+
 /** Whether `bytes[from..end)` contains exactly a header count followed by that many record headers. */
 function areHeaders(bytes: Buffer, from: number, end: number, observer: RecordObserver | undefined): boolean {
   const count = readZigzag(bytes, from);
