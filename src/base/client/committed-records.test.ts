@@ -1,8 +1,9 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { NodeClock } from '#platform';
-import { buildEndTransactionMarker, buildRecordBatch, RecordBatch, type RecordReader } from '#protocol';
+import { buildEndTransactionMarker, buildRecordBatch, RecordBatch } from '#protocol';
 import { MemoryBudget } from '#transport';
 import { type DecodeOptions, decodeBatches } from './committed-records.ts';
+import { recordReaderPrototype } from './testing.ts';
 
 const producer = { producerId: 7n, producerEpoch: 0 };
 const record = (text: string) => ({ value: Buffer.from(text) });
@@ -129,7 +130,7 @@ test.each([
   { what: 'a wanted offset', from: 0n, options: { wanted: [{ firstOffset: 4_000n, lastOffset: 4_000n }] } },
 ])('a read of $what in a large batch does not parse the records before it', async ({ from, options }) => {
   const bytes = buildRecordBatch({ records: numbers('') });
-  const parsed = vi.spyOn(Object.getPrototypeOf(new RecordBatch(bytes).read(undefined as never)) as RecordReader, 'next');
+  const parsed = vi.spyOn(recordReaderPrototype(), 'next');
 
   const [batch] = await read(bytes, [], from, options);
 

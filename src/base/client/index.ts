@@ -77,6 +77,7 @@ export {
   readPartitions,
   storedBatchesOf,
 } from './reader/partition-reader.ts';
+export { largestFirstBatchOf, readInTurn, selectOldest, type TurnSettings } from './reader/read-in-turn.ts';
 export { type ScanRecords, scanTopic } from './reader/scan.ts';
 export { type ReadRange, TopicReader } from './reader/topic-reader.ts';
 export { type ParsedRecord, recordJson } from './record-json.ts';

@@ -6,6 +6,8 @@ import {
   buildRecordBatch,
   type ErrorName,
   KafkaError,
+  RecordBatch,
+  type RecordReader,
   type RequestInput,
   type RequestOf,
   type ResponseOf,
@@ -217,12 +219,14 @@ export class FakeCluster extends CachingCluster {
     };
   }
 
-  #fetch(to: Recipient, { topics, isolationLevel }: RequestOf<typeof fetch>): unknown {
+  /** Returns at most one batch of each partition. Only the first batch of the response may exceed the size limits. */
+  #fetch(to: Recipient, { topics, isolationLevel, maxBytes }: RequestOf<typeof fetch>): unknown {
+    let bytes = 0;
     return {
       errorCode: 'NONE',
       responses: topics.map(({ topic, topicId, partitions }) => ({
         topicId,
-        partitions: partitions.map(({ partition, fetchOffset }) => {
+        partitions: partitions.map(({ partition, fetchOffset, partitionMaxBytes }) => {
           const log = this.topics.get(topic)![partition]!;
           const { highWatermark, lastStableOffset } = log;
           const nothing = { partitionIndex: partition, highWatermark, lastStableOffset, logStartOffset: log.start, records: null };
@@ -232,11 +236,13 @@ export class FakeCluster extends CachingCluster {
           const records = log.batches.find((bytes) => [...batchesIn(bytes)][0]!.lastOffset >= fetchOffset);
           const [batch] = records === undefined ? [] : [...batchesIn(records)];
           const isReadable = batch !== undefined && (isolationLevel === 0 || batch.lastOffset < log.lastStableOffset);
+          const fits = isReadable && (bytes === 0 || batch.sizeInBytes <= Math.min(partitionMaxBytes, maxBytes - bytes));
+          if (fits) bytes += batch.sizeInBytes;
           return {
             ...nothing,
             errorCode: 'NONE',
             abortedTransactions: isolationLevel === 0 ? null : log.aborted,
-            records: isReadable ? records : null,
+            records: fits ? records : null,
           };
         }),
       })),
@@ -303,6 +309,13 @@ export class FakeCluster extends CachingCluster {
     if ((this.members.get(groupId)?.length ?? 0) > 0) return { groupId, errorCode: 'NON_EMPTY_GROUP' };
     return { groupId, errorCode: this.offsets.delete(groupId) ? 'NONE' : 'GROUP_ID_NOT_FOUND' };
   }
+}
+
+/** The prototype of the readers of a batch, on which a test can count the parsed and decoded records. */
+export function recordReaderPrototype(): RecordReader {
+  const batch = new RecordBatch(buildRecordBatch({ records: [{ value: '' }] }));
+  // An uncompressed batch needs no memory.
+  return Object.getPrototypeOf(batch.read(undefined as never)) as RecordReader;
 }
 
 /** Derives the id of a fake topic from its name. */

@@ -83,6 +83,10 @@ export class FetchLoops<Position extends LogPosition> {
       const outcomes = new Map<Position, ReadOutcome>();
       for (const [{ position, offset, leaderEpoch }, outcome] of await readPartitions(cluster, copies, settings))
         if (isWanted(position)) outcomes.set(Object.assign(position, { offset, leaderEpoch }), outcome);
+      // Move the partitions with records to the end, as Kafka's consumer does. Otherwise, they would fill each response until they are read.
+      for (const [position, outcome] of outcomes)
+        if (outcome.type === 'batches' && outcome.fetched.records?.length && this.#positions.delete(position))
+          this.#positions.add(position);
       if (outcomes.size > 0) await handle(outcomes);
       return ![...outcomes.values()].some(({ type }) => type === 'failure');
     } catch (error) {

@@ -26,7 +26,8 @@ interface ReadTimestamp {
  */
 export async function findNewestRecords(scan: ScanRecords, partitions: readonly BoundedPartition[], count: number): Promise<bigint[]> {
   const ends = partitions.map((each): PartitionEnd => ({ ...each, from: each.end, records: [], selected: 0 }));
-  const firstStep = BigInt(Math.ceil((2 * count) / partitions.length));
+  // Read at least two records, because an older record is the only proof that a partition needs no second read.
+  const firstStep = BigInt(Math.max(2, Math.ceil((2 * count) / partitions.length)));
   for (;;) {
     const oldest = selectNewest(ends, count);
     // Read further back in a partition only if its earlier records could be newer than the oldest selected record.

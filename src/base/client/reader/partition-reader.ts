@@ -10,7 +10,7 @@ import { isRetriableFailure, TopicDeletedError } from '../retry.ts';
 
 const defaultTimeoutMs = 5_000;
 /** Lower bound for the per-partition size limit of a fetch that reads many partitions. */
-const minPartitionBytes = 32 * 1024;
+export const minPartitionBytes = 32 * 1024;
 
 /** Position of a reader in one partition. */
 export interface PartitionPosition {

@@ -118,3 +118,14 @@ test.each(['Metadata', 'Fetch'])('a reader stops when a broker rejects the login
 
   await expect(reader({ partition: 0, from: 0n }).run()).rejects.toThrow('rejected the authentication');
 });
+
+test('a reader alternates between partitions, even if one partition alone fills each response', async () => {
+  cluster.addTopic('orders', 2)[1]!.leader = 1;
+  for (const partition of [0, 1, 0, 1])
+    cluster.append('orders', partition, { records: [{ value: Buffer.alloc(1_100_000, `${partition}`) }] });
+  await cluster.refresh(['orders']);
+
+  await reader({ partition: 0, from: 0n, until: 2n }, { partition: 1, from: 0n, until: 2n }).run();
+
+  expect(read.map((value) => value[0])).toEqual(['0', '1', '0', '1']);
+});

@@ -34,7 +34,9 @@ test('a cursor contains the current positions in all partitions', () => {
       }
 
       expect(isCursor(cursor)).toBe(true);
-      expect(decodeCursor(cursor)).toEqual(topics.map(({ id, name, partitions }) => ({ id, nameChecksum: checksumOf(name), partitions })));
+      expect(decodeCursor(cursor).map(({ lastRead: _, ...topic }) => topic)).toEqual(
+        topics.map(({ id, name, partitions }) => ({ id, nameChecksum: checksumOf(name), partitions })),
+      );
     }),
   );
 });

@@ -1,7 +1,7 @@
 import type { PartitionPosition } from '#client';
 import { crc32c, VarintReader, writeVarint, writeVarlong } from '#protocol';
 import { HttpProblem } from '../errors/problem.ts';
-import type { TopicPositions } from './positions.ts';
+import { positionsOf, type TopicPositions } from './positions.ts';
 
 const formatVersion = 1;
 const topicIdBytes = 16;
@@ -18,6 +18,8 @@ export interface CursorTopic {
    */
   readonly nameChecksum: number;
   readonly partitions: readonly PartitionPosition[];
+  /** The position that was read last, if it is in this topic. */
+  readonly lastRead?: PartitionPosition | undefined;
 }
 
 /**
@@ -58,15 +60,15 @@ export class CursorWriter {
   /**
    * Returns the cursor for the current positions. Unlike {@link after}, this method allows several positions to have changed since the
    * previous call.
+   * @param lastRead a reader that continues at the cursor starts with the partition after this one. Default: the first partition
    */
-  current(): string {
-    const first = this.#topics[0]!.partitions[0]!;
-    this.#encodeOthers(first);
-    return this.after(first);
+  current(lastRead = this.#topics[0]!.partitions[0]!): string {
+    this.#encodeOthers(lastRead);
+    return this.after(lastRead);
   }
 
   #encodeOthers(moved: PartitionPosition): void {
-    const positions = this.#topics.flatMap(({ partitions }) => partitions);
+    const positions = positionsOf(this.#topics);
     const target = Buffer.allocUnsafe(16 + this.#topics.length * (topicHeaderBytes + 5) + positions.length * maxBytesPerPartition);
     let at = writeVarint(target, target.writeUInt8(formatVersion, 0), positions.indexOf(moved));
     at = writeVarint(target, at, this.#topics.length);
@@ -99,9 +101,10 @@ function writeOffsets(target: Buffer, from: number, partitions: readonly Partiti
   let at = from;
   let previous = 0n;
   for (const position of partitions) {
-    const delta = position === moved ? 0n : position.offset - previous;
+    const offset = position === moved ? previous : position.offset;
+    const delta = offset - previous;
     at = writeVarlong(target, at, BigInt.asIntN(32, delta) === delta ? Number(delta) : delta);
-    previous += delta;
+    previous = offset;
   }
   return at;
 }
@@ -132,11 +135,11 @@ export function decodeCursor(text: string): CursorTopic[] {
   if (bytes[0] !== formatVersion) throw invalidCursorError();
   const movedIndex = reader.varint();
   const topics = Array.from({ length: readCount(reader, reader.varint()) }, () => readTopic(reader));
-  const moved = topics.flatMap(({ partitions }) => partitions)[movedIndex];
+  const moved = positionsOf(topics)[movedIndex];
   if (moved === undefined || reader.at !== bytes.length) throw invalidCursorError();
   moved.offset = [...offset].reduce((sum, digit) => sum * 36n + BigInt(Number.parseInt(digit, 36)), 0n);
   if (moved.offset > maxOffset) throw invalidCursorError();
-  return topics;
+  return topics.map((topic) => (topic.partitions.includes(moved) ? { ...topic, lastRead: moved } : topic));
 }
 
 function readTopic(reader: VarintReader): CursorTopic {
@@ -144,12 +147,11 @@ function readTopic(reader: VarintReader): CursorTopic {
   if (header.length < topicHeaderBytes) throw invalidCursorError();
   reader.at += topicHeaderBytes;
   const count = reader.varint();
-  let partition = 0;
-  const numbers = Array.from({ length: readCount(reader, Math.abs(count)) }, (_, index) =>
-    count > 0 ? index : (partition += reader.varint()),
-  );
+  const partitions: PartitionPosition[] = [];
+  for (let index = 0, partition = 0, length = readCount(reader, Math.abs(count)); index < length; index++)
+    partitions.push({ partition: count > 0 ? index : (partition += reader.varint()), offset: 0n, leaderEpoch: -1 });
   let offset = 0n;
-  const partitions = numbers.map((number) => ({ partition: number, offset: (offset += BigInt(reader.varlong())), leaderEpoch: -1 }));
+  for (const position of partitions) position.offset = offset += BigInt(reader.varlong());
   for (let index = 0; index < partitions.length; ) {
     const end = index + readCount(reader, reader.varint());
     const leaderEpoch = reader.varint();

@@ -1,16 +1,20 @@
 import {
   type Cluster,
+  type DecodeOptions,
   decodeBatches,
   type FetchedBatches,
   type Isolation,
   isRetriableFailure,
   type LabelledBatch,
-  type ReadSettings,
+  largestFirstBatchOf,
   RecordStates,
-  readPartitions,
+  readInTurn,
+  selectOldest,
+  type TurnSettings,
 } from '#client';
 import type { Timer } from '#platform';
 import type { MemoryAccount } from '#transport';
+import { Heap } from '#util';
 import { memoryUsedUpError } from '../request/body-memory.ts';
 import type { RecordGap } from './positions.ts';
 import { ReadAhead } from './read-ahead.ts';
@@ -22,6 +26,8 @@ import { TopicBatch } from './topic-batch.ts';
 const defaultFetchBytes = 512 * 1024;
 /** Size limit of a fetch for a search. A search keeps only the matching records, so it can fetch more at once. */
 const searchFetchBytes = 1024 * 1024;
+/** Assumed size of a record. It limits the first fetch of a reader that needs few records. */
+const assumedRecordBytes = 512;
 const fetchTimeoutMs = 3_000;
 /** Decoding stops when the records of a fetch need this much memory, for all partitions together. */
 const maxDecodedBytes = 8 * 1024 * 1024;
@@ -34,8 +40,9 @@ export interface LogBatchesOptions {
   readonly search: Search | undefined;
   readonly isolation: Isolation;
   readonly fetchBytes: number | undefined;
-  /** Number of records that the reader needs. */
+  /** See `RecordReaderOptions`. */
   readonly limit: number | undefined;
+  readonly mergesFewPartitions: boolean;
   isCancelled(): boolean;
 }
 
@@ -63,19 +70,23 @@ interface UnreadBatches {
   readonly batches: Iterator<LabelledBatch>;
   isAtEnd(offset: bigint): boolean;
   next: TopicBatch | undefined;
+  /** Timestamp of the first record of `next`. */
+  timestamp: bigint;
+  /** Orders batches with the same timestamp. */
+  readonly rank: number;
 }
 
 /** The record batches that a reader has fetched from the log. They count towards the memory budget. */
 export class LogBatches {
   readonly #options: LogBatchesOptions;
-  #fetched: UnreadBatches[] = [];
+  readonly #fetched = new Heap<UnreadBatches>((a, b) => a.timestamp < b.timestamp || (a.timestamp === b.timestamp && a.rank < b.rank));
   #heldBytes = 0;
   #readBytes = 0;
   /** Memory that the next fetch must reserve. This is more than the fetch size if the last fetch ran out of memory while decoding. */
   #neededBytes = 0;
   /** Monotonic time until which a search is throttled, because its client has exceeded a quota. */
   throttledUntil = 0;
-  readonly #settings: ReadSettings;
+  #settings: TurnSettings;
   readonly #ahead: ReadAhead;
   readonly #states = new Map<ReadPosition, RecordStates>();
   /**
@@ -86,14 +97,15 @@ export class LogBatches {
 
   constructor(options: LogBatchesOptions) {
     this.#options = options;
-    const { cluster, memory, search, isolation } = options;
+    const { cluster, memory, search, isolation, limit } = options;
     const maxBytes = options.fetchBytes ?? (search === undefined ? defaultFetchBytes : searchFetchBytes);
-    this.#settings = { isolation, maxBytes, timeoutMs: fetchTimeoutMs };
-    this.#ahead = new ReadAhead(cluster, memory, this.#settings);
+    const partitionBytes = options.mergesFewPartitions && limit !== undefined ? limit * assumedRecordBytes : maxBytes;
+    this.#settings = { isolation, maxBytes, partitionBytes, batchBytes: 0, timeoutMs: fetchTimeoutMs };
+    this.#ahead = new ReadAhead(cluster, memory, maxBytes);
   }
 
   get isEmpty(): boolean {
-    return this.#fetched.length === 0;
+    return this.#fetched.size === 0;
   }
 
   /** Size of all batches that were fetched so far, as stored in the log. */
@@ -101,27 +113,35 @@ export class LogBatches {
     return this.#readBytes;
   }
 
-  /** Fetches the next batches of these partitions. Returns the ranges of offsets whose records no longer exist. */
-  async fetch(positions: readonly ReadPosition[]): Promise<PositionedGap[]> {
-    const { cluster, memory, search } = this.#options;
+  /**
+   * Fetches the next batches of the first of these partitions, until the fetch is full.
+   * @param count number of records that the reader still needs
+   * @returns the partitions that have had their turn, and the ranges of offsets whose records no longer exist
+   */
+  async fetch(positions: readonly ReadPosition[], count: number | undefined): Promise<{ served: ReadPosition[]; gaps: PositionedGap[] }> {
+    const { cluster, memory, search, mergesFewPartitions } = this.#options;
+    const served: ReadPosition[] = [];
+    const gaps: PositionedGap[] = [];
     const prefetched = await this.#ahead.take(positions);
     const reservedBytes = Math.max(this.#settings.maxBytes, prefetched === undefined ? this.#neededBytes : 0);
     if (prefetched === undefined && !(await this.#reserve(reservedBytes))) {
       // All positions share one error, because creating an error is slow.
       const error = memoryUsedUpError('Retry later.');
       for (const position of positions) postpone(position, error, cluster.clock.monotonic());
-      return [];
+      return { served, gaps };
     }
     // The client may have disconnected while the request waited for memory.
     if (this.#options.isCancelled()) {
       memory.release(reservedBytes);
-      return [];
+      return { served, gaps };
     }
-    const gaps: PositionedGap[] = [];
     const room: FetchMemory = { reservedBytes, usedBytes: 0 };
     this.#neededBytes = 0;
     try {
-      const outcomes = prefetched ?? (await readPartitions(cluster, positions, this.#settings));
+      const enoughRecords = mergesFewPartitions ? count : undefined;
+      const outcomes = prefetched ?? (await readInTurn(cluster, positions, { ...this.#settings, enoughRecords }));
+      this.#settings = { ...this.#settings, partitionBytes: this.#settings.maxBytes, batchBytes: largestFirstBatchOf(outcomes.values()) };
+      served.push(...outcomes.keys());
       const now = cluster.clock.monotonic();
       const fetched: [ReadPosition, FetchedBatches][] = [];
       for (const [position, outcome] of outcomes) {
@@ -133,9 +153,10 @@ export class LogBatches {
         if (outcome.type === 'gap') gaps.push({ position, gap: outcome.gap });
         else fetched.push([position, outcome]);
       }
-      if (this.#isSearching) this.#ahead.start(fetched);
-      for (const [position, outcome] of fetched) {
-        await this.#add(position, outcome, maxDecodedBytes / fetched.length, room);
+      if (this.#isSearching) this.#ahead.start(positions, outcomes, this.#settings);
+      const selected = this.#select(fetched, count);
+      for (const [position, outcome, maxRecords] of selected) {
+        await this.#add(position, outcome, { maxBytes: maxDecodedBytes / selected.length, maxRecords }, room);
         if (this.throttledUntil > cluster.clock.monotonic() || this.#options.isCancelled()) break;
       }
     } finally {
@@ -143,35 +164,42 @@ export class LogBatches {
       this.#isSearching = search !== undefined && this.#heldBytes + this.#neededBytes === 0;
       memory.release(room.reservedBytes - this.#heldBytes);
     }
-    return gaps;
+    return { served, gaps };
   }
 
   /** Returns the batch with the oldest records, so that partitions are read at about the same pace. */
   next(): PositionedBatch | undefined {
-    let oldest: UnreadBatches | undefined;
-    for (const each of this.#fetched) if (oldest === undefined || timestampOf(each) < timestampOf(oldest)) oldest = each;
+    const oldest = this.#fetched.pop();
     if (oldest === undefined) return undefined;
     const { position, next } = oldest;
-    if (!advance(oldest, next!.nextOffset)) {
-      this.#fetched.splice(this.#fetched.indexOf(oldest), 1);
-      if (this.isEmpty) this.#releaseMemory();
-    }
+    if (advance(oldest, next!.nextOffset)) this.#fetched.push(oldest);
+    else if (this.isEmpty) this.#releaseMemory();
     return { position, batch: next! };
   }
 
   clear(): void {
-    this.#fetched = [];
+    this.#fetched.removeWhere(() => true);
     this.#ahead.clear();
     this.#releaseMemory();
   }
 
+  /** Selects the partitions to decode, with the number of records for each. A search cannot know in advance where its matches are. */
+  #select(fetched: readonly [ReadPosition, FetchedBatches][], count: number | undefined) {
+    const ranges = fetched.map(([{ offset, end }, { fetched }]) => ({ fetched, offset, end }));
+    const counts = count === undefined || this.#options.search !== undefined ? undefined : selectOldest(ranges, count);
+    return fetched.flatMap(([position, outcome], index) => {
+      if (counts === undefined) return [[position, outcome, count] as const];
+      return counts[index] === undefined ? [] : [[position, outcome, Math.max(1, counts[index])] as const];
+    });
+  }
+
   /** Decodes and adds the fetched batches of a partition. If there is no memory for their records, they are fetched again later. */
-  async #add(position: ReadPosition, { fetched, isAtEnd }: FetchedBatches, maxBytes: number, room: FetchMemory): Promise<void> {
-    const { cluster, memory, search, limit, isolation } = this.#options;
+  async #add(position: ReadPosition, { fetched, isAtEnd }: FetchedBatches, limits: DecodeOptions, room: FetchMemory): Promise<void> {
+    const { cluster, memory, search, isolation } = this.#options;
     const { lastStableOffset, highWatermark } = fetched;
     position.unstable = lastStableOffset >= 0n && lastStableOffset < highWatermark ? { lastStableOffset, highWatermark } : undefined;
     const isUncommitted = isolation === 'read_uncommitted';
-    const options = { maxBytes, maxRecords: limit, end: position.end, includesMarkers: isUncommitted };
+    const options = { ...limits, end: position.end, includesMarkers: isUncommitted };
     const { batches, throttleMs } =
       search === undefined
         ? { batches: await decodeBatches(cluster, fetched, position.offset, options), throttleMs: 0 }
@@ -188,7 +216,14 @@ export class LogBatches {
     room.usedBytes += bytes;
     const labelled = isUncommitted ? await this.#label(position, fetched, batches) : batches;
     if (labelled === undefined) return;
-    const added: UnreadBatches = { position, batches: labelled.values(), isAtEnd, next: undefined };
+    const added: UnreadBatches = {
+      position,
+      batches: labelled.values(),
+      isAtEnd,
+      next: undefined,
+      timestamp: -1n,
+      rank: this.#fetched.size,
+    };
     if (advance(added, position.offset)) this.#fetched.push(added);
   }
 
@@ -238,10 +273,7 @@ function advance(fetched: UnreadBatches, offset: bigint): boolean {
     position.source = fetched.isAtEnd(offset) ? 'end' : 'log';
     return false;
   }
-  fetched.next = new TopicBatch(position.topicAsJson, position.partition, offset, next.value);
+  fetched.next = new TopicBatch(JSON.stringify(position.topic), position.partition, offset, next.value);
+  fetched.timestamp = next.value.records[0]?.timestamp ?? -1n;
   return true;
-}
-
-function timestampOf({ next }: UnreadBatches): bigint {
-  return next!.records[0]?.timestamp ?? -1n;
 }

@@ -1,12 +1,4 @@
-import {
-  type Cluster,
-  type FetchedBatches,
-  type LogPosition,
-  positionAfterFetch,
-  type ReadOutcome,
-  type ReadSettings,
-  readPartitions,
-} from '#client';
+import { type Cluster, type LogPosition, positionAfterFetch, type ReadOutcome, readInTurn, type TurnSettings } from '#client';
 import type { MemoryAccount } from '#transport';
 import type { ReadPosition } from './read-position.ts';
 
@@ -31,20 +23,22 @@ interface StartedFetch {
 export class ReadAhead {
   readonly #cluster: Cluster;
   readonly #memory: MemoryAccount;
-  readonly #settings: ReadSettings;
+  /** Size limit of a fetch. */
+  readonly #maxBytes: number;
   #started: StartedFetch | undefined;
 
-  constructor(cluster: Cluster, memory: MemoryAccount, settings: ReadSettings) {
+  constructor(cluster: Cluster, memory: MemoryAccount, maxBytes: number) {
     this.#cluster = cluster;
     this.#memory = memory;
-    this.#settings = settings;
+    this.#maxBytes = maxBytes;
   }
 
-  /** Starts to prefetch the batches that follow the given batches, unless memory is scarce. */
-  start(fetched: readonly (readonly [ReadPosition, FetchedBatches])[]): void {
-    const expected = fetched.flatMap(([position, batches]) => expectNext(position, batches) ?? []);
-    if (expected.length === 0 || this.#memory.isScarce || !this.#memory.tryReserve(this.#settings.maxBytes)) return;
-    this.#started = { expected, outcomes: this.#fetch(expected) };
+  /** Starts the fetch that follows a fetch of these positions, unless memory is scarce. */
+  start(positions: readonly ReadPosition[], outcomes: FetchOutcomes, settings: TurnSettings): void {
+    const inTurn = [...positions.filter((position) => !outcomes.has(position)), ...outcomes.keys()];
+    const expected = inTurn.flatMap((position) => expectNext(position, outcomes.get(position)) ?? []);
+    if (expected.length === 0 || this.#memory.isScarce || !this.#memory.tryReserve(this.#maxBytes)) return;
+    this.#started = { expected, outcomes: this.#fetch(expected, settings) };
   }
 
   /**
@@ -62,7 +56,7 @@ export class ReadAhead {
     }
     this.#started = undefined;
     const outcomes = await started.outcomes;
-    if (outcomes === undefined) this.#memory.release(this.#settings.maxBytes);
+    if (outcomes === undefined) this.#memory.release(this.#maxBytes);
     return outcomes;
   }
 
@@ -70,12 +64,12 @@ export class ReadAhead {
   clear(): void {
     const started = this.#started;
     this.#started = undefined;
-    void started?.outcomes.then(() => this.#memory.release(this.#settings.maxBytes));
+    void started?.outcomes.then(() => this.#memory.release(this.#maxBytes));
   }
 
-  async #fetch(expected: readonly ExpectedPosition[]): Promise<FetchOutcomes | undefined> {
+  async #fetch(expected: readonly ExpectedPosition[], settings: TurnSettings): Promise<FetchOutcomes | undefined> {
     try {
-      const outcomes = [...(await readPartitions(this.#cluster, expected, this.#settings))];
+      const outcomes = [...(await readInTurn(this.#cluster, expected, settings))];
       // After a gap or a diverging epoch, discard the result. The caller repeats the fetch, and updates its own position.
       if (outcomes.some(([, outcome]) => outcome.type !== 'batches' || outcome.fetched.divergingEpoch.endOffset >= 0n)) return undefined;
       return new Map(outcomes.map(([{ position }, outcome]) => [position, outcome]));
@@ -85,9 +79,11 @@ export class ReadAhead {
   }
 }
 
-/** Returns the position of the reader's next fetch. Returns undefined if the reader is at the end of the partition. */
-function expectNext(position: ReadPosition, { fetched, isAtEnd }: FetchedBatches): ExpectedPosition | undefined {
-  const { topic, topicId, partition } = position;
-  const next = positionAfterFetch(position, fetched);
-  return next.offset >= position.end || isAtEnd(next.offset) ? undefined : { position, topic, topicId, partition, ...next };
+/** Returns the position of the reader's next fetch. Returns undefined if the reader is at the end of the partition, or has an error. */
+function expectNext(position: ReadPosition, outcome: ReadOutcome | undefined): ExpectedPosition | undefined {
+  const { topic, topicId, partition, offset, leaderEpoch } = position;
+  if (outcome === undefined) return { position, topic, topicId, partition, offset, leaderEpoch };
+  if (outcome.type !== 'batches') return undefined;
+  const next = positionAfterFetch(position, outcome.fetched);
+  return next.offset >= position.end || outcome.isAtEnd(next.offset) ? undefined : { position, topic, topicId, partition, ...next };
 }

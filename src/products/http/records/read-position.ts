@@ -5,7 +5,6 @@ const maxOffset = 2n ** 63n - 1n;
 
 /** Position of a reader in one partition, and the source from which the reader gets the next records. */
 export interface ReadPosition extends LogPosition {
-  readonly topicAsJson: string;
   /** Exclusive end offset: reading stops before it. */
   end: bigint;
   /** Whether the partition is read before the others. */
@@ -39,7 +38,6 @@ export function createPosition(
   return {
     topic,
     topicId,
-    topicAsJson: JSON.stringify(topic),
     partition,
     offset,
     leaderEpoch,

@@ -17,7 +17,7 @@ import { awaitLater } from '#util';
 import type { LiveCaller } from '../security/live-caller.ts';
 import type { ClientQuota } from '../server/client-quota.ts';
 import { LogBatches, type PositionedBatch } from './log-batches.ts';
-import type { RecordGap, TopicPositions } from './positions.ts';
+import { positionsOf, type RecordGap, type TopicPositions } from './positions.ts';
 import { createPosition, type EndOffsets, findPosition, postpone, type ReadPosition } from './read-position.ts';
 import type { Search } from './search.ts';
 import type { TopicBatch } from './topic-batch.ts';
@@ -67,6 +67,13 @@ export interface RecordReaderOptions {
   readonly fetchBytes?: number;
   /** Number of records that the caller needs. The reader may still return more. */
   readonly limit?: number | undefined;
+  /**
+   * Whether a fetch asks no further partitions once it has `limit` records. That is cheap with many partitions, but the other partitions may
+   * have older records. Default: false.
+   */
+  readonly mergesFewPartitions?: boolean;
+  /** The position that an earlier reader has fetched last, from its cursor. The following partitions get the first turn. */
+  readonly lastFetched?: PartitionPosition | undefined;
 }
 
 export type BlockedPartition = TopicPartition & NonNullable<ReadPosition['unstable']>;
@@ -91,10 +98,13 @@ export class RecordReader {
   readonly topics: readonly TopicPositions[];
   readonly #options: RecordReaderOptions;
   readonly #topics: readonly ReadTopic[];
+  /** All positions, in the order in which they get their turn to be fetched. */
+  readonly #queue: Set<ReadPosition>;
   readonly #log: LogBatches;
   readonly #isolation: Isolation;
   readonly #gaps: ReadItem[] = [];
   #timestamp = -1n;
+  #takenCount = 0;
   /**
    * The batch that is being read, the index of its next record, and which of its records match the filter. If `matches` is undefined, all
    * records match.
@@ -127,10 +137,22 @@ export class RecordReader {
       revision: -1,
     }));
     this.topics = this.#topics;
-    const { cluster, memory, fetchBytes, limit } = options;
+    const { cluster, memory, fetchBytes, limit, mergesFewPartitions = false, lastFetched } = options;
+    const positions = positionsOf(this.#topics);
+    const first = lastFetched === undefined ? 0 : positionsOf(options.topics).indexOf(lastFetched) + 1;
+    this.#queue = new Set([...positions.slice(first), ...positions.slice(0, first)]);
     const isCancelled = () => this.#isInterrupted;
     this.#isolation = options.isolation ?? 'read_committed';
-    this.#log = new LogBatches({ cluster, memory, search, isolation: this.#isolation, fetchBytes, limit, isCancelled });
+    this.#log = new LogBatches({
+      cluster,
+      memory,
+      search,
+      isolation: this.#isolation,
+      fetchBytes,
+      limit,
+      mergesFewPartitions,
+      isCancelled,
+    });
   }
 
   /** Returns the next record or gap that is in memory, and moves the position past it. @throws HttpProblem 401, 403 */
@@ -169,6 +191,7 @@ export class RecordReader {
         position.offset = record.offset + 1n;
         position.leaderEpoch = batch.leaderEpoch;
         if (!isMatch) continue;
+        this.#takenCount++;
         const { transaction } = batch;
         return { position, record, transaction, toJsonParts: (values) => batch.recordAsJsonParts(index, values, decoded) };
       }
@@ -239,7 +262,7 @@ export class RecordReader {
    */
   async confirmEnd(): Promise<boolean> {
     if (this.#isEndConfirmed) return true;
-    const positions = this.#topics.flatMap(({ partitions }) => partitions);
+    const positions = positionsOf(this.#topics);
     const requested = positions.map(({ topic, partition }) => ({ topic, partition, timestamp: latestTimestamp }));
     const ends = await findOffsets(this.#options.cluster, requested, this.#isolation);
     // The leaders now know the latest high watermark, so later fetches return the correct end of the log.
@@ -288,6 +311,13 @@ export class RecordReader {
     return this.#gaps.length === 0 && this.#topics.every(({ partitions }) => partitions.every(({ offset, end }) => offset >= end));
   }
 
+  /** The position before the partition that gets the next turn; see {@link RecordReaderOptions.lastFetched}. */
+  get lastFetched(): PartitionPosition {
+    const positions = positionsOf(this.#topics);
+    const next = this.#queue.values().find(({ offset, end }) => offset < end);
+    return positions.at(next === undefined ? -1 : positions.indexOf(next) - 1)!;
+  }
+
   /** Size of the fetched batches, as stored in the log. */
   get readBytes(): number {
     return this.#log.readBytes;
@@ -327,16 +357,16 @@ export class RecordReader {
 
   /** The partitions that the reader must fetch itself, instead of getting their records from the shared `TopicTail`. */
   #partitionsToFetch(): ReadPosition[] {
-    const behind = this.#topics.flatMap(({ partitions }) =>
-      partitions.filter(({ source, offset, end }) => source === 'log' && offset < end),
-    );
+    const behind = [...this.#queue].filter(({ source, offset, end }) => source === 'log' && offset < end);
     const preferred = behind.filter(({ isPreferred, failure }) => isPreferred && failure === undefined);
     return preferred.length > 0 ? preferred : behind;
   }
 
   /** Fetches the next records of these partitions. Returns whether {@link take} may return something. */
   async #fetch(positions: readonly ReadPosition[]): Promise<boolean> {
-    const gaps = await this.#log.fetch(positions);
+    const { limit } = this.#options;
+    const { served, gaps } = await this.#log.fetch(positions, limit && Math.max(1, limit - this.#takenCount));
+    for (const position of served) if (this.#queue.delete(position)) this.#queue.add(position);
     for (const { position, gap } of gaps) {
       // After a truncation, stop at the new end of the log, because the log may never reach the previous end offset again.
       if (gap.reason === 'truncated' && this.hasEnd) position.end = position.offset;
@@ -431,9 +461,12 @@ export class RecordReader {
 
   #addNewPartitions(topic: ReadTopic, { partitions }: KnownTopic): void {
     if (!this.#options.includesNewPartitions) return;
-    for (const { partition } of partitions)
-      if (findPosition(topic.partitions, partition) === undefined)
-        topic.partitions.push(createPosition(topic, { partition, offset: 0n, leaderEpoch: -1 }));
+    for (const { partition } of partitions) {
+      if (findPosition(topic.partitions, partition) !== undefined) continue;
+      const position = createPosition(topic, { partition, offset: 0n, leaderEpoch: -1 });
+      topic.partitions.push(position);
+      this.#queue.add(position);
+    }
   }
 
   /** Waits until a shared `TopicTail` has new records, or until the monotonic time `until`. */

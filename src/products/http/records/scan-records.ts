@@ -5,6 +5,9 @@ import type { LiveCaller } from '../security/live-caller.ts';
 import { RecordReader } from './record-reader.ts';
 import type { TopicTails } from './topic-tail.ts';
 
+/** Size limit of a fetch. It is large, because a scan usually needs only the last records of each batch. */
+const fetchBytes = 2 * 1024 * 1024;
+
 export interface SearchServices {
   readonly cluster: Cluster;
   readonly caller: LiveCaller;
@@ -31,7 +34,7 @@ export function scanRecords({ cluster, caller, tails, memory, isolation, isCance
     const names = ranges.map(({ topic, partition }) => nameOf({ topic: topic.name, partition }));
     const ends = new Map(names.map((name, index) => [name, ranges[index]!.until]));
     const indexes = new Map(names.map((name, index) => [name, index]));
-    const reader = new RecordReader({ cluster, caller, tails, memory, isolation, topics, ends, includesNewPartitions: false });
+    const reader = new RecordReader({ cluster, caller, tails, memory, isolation, topics, ends, fetchBytes, includesNewPartitions: false });
     const indexOf = new Map(
       reader.topics.flatMap(({ name, partitions }) =>
         partitions.map((position) => [position, indexes.get(nameOf({ topic: name, partition: position.partition }))!] as const),

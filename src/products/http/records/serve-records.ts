@@ -92,6 +92,8 @@ export async function serveRecords(
     search: filter && { filter, quota: context.quota, schemas },
     decoding: decode ? { decoder, quota: context.quota } : undefined,
     limit: query.limit ?? (format === undefined ? defaultPageRecords : undefined),
+    mergesFewPartitions: format === undefined && filter === undefined && isCursor(from),
+    lastFetched: positions.find(({ lastRead }) => lastRead !== undefined)?.lastRead,
     includesNewPartitions: query.partition === undefined && query.until === undefined,
     ...(query.until !== undefined && { ends: ends! }),
   });
@@ -122,7 +124,7 @@ export async function serveRecords(
     };
     const page = await readPage(reader, pageRequest, { clock: context.clock, scheduler: tails.scheduler, memory });
     if (page.isAtEnd && page.records.length === 0) await assertEndIsCurrent(context, retryMs);
-    const next = continueUrl(request, new CursorWriter(reader.topics).current());
+    const next = continueUrl(request, new CursorWriter(reader.topics).current(reader.lastFetched));
     const json = await joinResponse(pageAsJsonParts(page, page.isAtEnd ? reader.blocked : [], next), memory, context.clock);
     reply.header('content-type', jsonContentType).header('cache-control', 'no-store');
     return json;
@@ -145,9 +147,12 @@ export async function findPositions(
   reply: FastifyReply,
 ): Promise<KnownPositions[]> {
   for (const topic of names) authorize(context, 'read', { topic });
-  const { topics } = await readMetadata(context.cluster, names);
+  const { cluster } = context;
+  // Use the broker's own metadata for a cursor, which needs no leaders. A Metadata request would describe all partitions for each page.
+  const isKnown = cluster.hasLiveMetadata && isCursor(from) && names.every((name) => cluster.metadata.topics.byName(name) !== undefined);
+  const described = isKnown ? undefined : await readMetadata(cluster, names);
   const known = [...new Set(names)].map((name) => {
-    const topic = topics.get(name);
+    const topic = described === undefined ? cluster.metadata.topics.byName(name) : described.topics.get(name);
     if (topic === undefined) throw new HttpProblem(404, 'UNKNOWN_TOPIC_OR_PARTITION', `Topic ${JSON.stringify(name)} does not exist.`);
     if (topic.partitions.length === 0)
       throw new HttpProblem(

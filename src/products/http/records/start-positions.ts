@@ -25,7 +25,7 @@ export interface StartRequest {
 }
 
 /** Positions of a reader in a topic, and the metadata of the topic. */
-export type KnownPositions = TopicPositions & { readonly known: KnownTopic };
+export type KnownPositions = TopicPositions & Pick<CursorTopic, 'lastRead'> & { readonly known: KnownTopic };
 
 /** Finds the first offset of each partition. @throws HttpProblem 400, 404 or 410; KafkaError if a partition is unavailable */
 export async function findStartPositions(
@@ -49,21 +49,28 @@ export async function findStartPositions(
     return selected.map(({ topic, numbers }) => withPositions(topic, positions.splice(0, numbers.length)));
   }
   const cursor = decodeCursor(from);
-  const found = selected.map(({ topic, numbers }) => ({ topic, numbers, positions: findInCursor(cursor, topic) }));
-  if (found.every(({ positions }) => positions === undefined))
+  const found = selected.map(({ topic, numbers }) => ({ topic, numbers, saved: findInCursor(cursor, topic) }));
+  if (found.every(({ saved }) => saved === undefined))
     throw new HttpProblem(400, 'INVALID_REQUEST', `The cursor does not belong to topic ${JSON.stringify(topics[0]!.name)}.`);
-  // Start at offset 0 in any partition that is missing from the cursor. Such a partition is new, or the client has not read it before.
-  return found.map(({ topic, numbers, positions = [] }) => {
-    const known = new Map(positions.map((position) => [position.partition, position]));
-    const read = new Set([...numbers, ...(partitions === undefined ? known.keys() : [])]);
-    return withPositions(
-      topic,
-      Array.from(read, (partition) => known.get(partition) ?? { partition, offset: 0n, leaderEpoch: -1 }),
-    );
+  return found.map(({ topic, numbers, saved }) => {
+    const positions = continuePositions(saved?.partitions ?? [], numbers, partitions === undefined);
+    return { ...withPositions(topic, positions), lastRead: saved?.lastRead };
   });
 }
 
-function withPositions(known: KnownTopic, partitions: PartitionPosition[]): KnownPositions {
+/**
+ * Returns the positions of a cursor in these partitions. Starts at offset 0 in any partition that is missing from the cursor. Such a
+ * partition is new, or the client has not read it before.
+ * @param includesOthers whether to keep the cursor's other partitions, which this broker may not know yet
+ */
+function continuePositions(saved: readonly PartitionPosition[], numbers: number[], includesOthers: boolean): readonly PartitionPosition[] {
+  if (saved.length === numbers.length && saved.every(({ partition }, index) => partition === numbers[index])) return saved;
+  const known = new Map(saved.map((position) => [position.partition, position]));
+  const read = new Set([...numbers, ...(includesOthers ? known.keys() : [])]);
+  return Array.from(read, (partition) => known.get(partition) ?? { partition, offset: 0n, leaderEpoch: -1 });
+}
+
+function withPositions(known: KnownTopic, partitions: readonly PartitionPosition[]): KnownPositions {
   return { name: known.name, id: known.id, known, partitions };
 }
 
@@ -83,7 +90,7 @@ function selectPartitions({ name, partitions }: KnownTopic, requested: readonly 
 }
 
 /** @throws HttpProblem 410 if the topic was deleted and created again */
-function findInCursor(cursor: readonly CursorTopic[], { id, name }: KnownTopic): readonly PartitionPosition[] | undefined {
+function findInCursor(cursor: readonly CursorTopic[], { id, name }: KnownTopic): CursorTopic | undefined {
   const found = cursor.find((each) => each.id === id);
   if (found === undefined && cursor.some(({ nameChecksum }) => nameChecksum === checksumOf(name)))
     throw new HttpProblem(
@@ -91,7 +98,7 @@ function findInCursor(cursor: readonly CursorTopic[], { id, name }: KnownTopic):
       'UNKNOWN_TOPIC_ID',
       `Topic ${JSON.stringify(name)} was deleted and created again, so the cursor is no longer valid. Start with from=earliest.`,
     );
-  return found?.partitions;
+  return found;
 }
 
 /** @throws HttpProblem 400 */
