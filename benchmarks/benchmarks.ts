@@ -10,6 +10,10 @@ export const benchmarks: NamedPrograms = {
   partitions: { summary: 'creating, restarting and deleting thousands of partitions', command: ['benchmarks/many-partitions.ts'] },
   memory: { summary: 'resident memory of a broker under hostile load', command: ['benchmarks/memory.ts'] },
   guesses: { summary: 'how many passwords an attacker with 1,000 connections can try', command: ['benchmarks/guesses.ts'] },
+  interfaces: {
+    summary: 'costs of the commands, the HTTP API and the test library; can update performance.md',
+    command: ['benchmarks/interfaces/main.ts'],
+  },
   http: { summary: 'producing over HTTP', command: ['benchmarks/http-produce.ts'] },
   'http-batches': { summary: 'producing arrays of records over HTTP', command: ['benchmarks/http-batches.ts'] },
   follow: { summary: 'delivery to many HTTP clients with Server-Sent Events', command: ['benchmarks/http-follow.ts'] },

@@ -2,9 +2,10 @@ import { connect } from 'node:net';
 
 export interface HttpLoad {
   readonly port: number;
-  readonly path: string;
-  /** A JSON body, which each request sends. */
-  readonly body: string;
+  /** The path of all requests, or a function that returns the next one. */
+  readonly path: string | (() => string);
+  /** A JSON body, which each request sends with POST. Without a body, the method is GET. */
+  readonly body?: string;
   readonly connections: number;
   readonly seconds: number;
   /** Called with the body of each response with status 200. @throws if the response is wrong */
@@ -17,7 +18,7 @@ export interface LoadResult {
   readonly seconds: number;
 }
 
-/** Sends POST requests on all connections for the given time, with one request in flight on each. */
+/** Sends requests on all connections for the given time, with one request in flight on each. */
 export async function runHttpLoad(load: HttpLoad): Promise<LoadResult> {
   const latencies: number[] = [];
   const started = performance.now();
@@ -28,8 +29,11 @@ export async function runHttpLoad(load: HttpLoad): Promise<LoadResult> {
 
 /** Writes the bytes of HTTP requests directly to the socket, because an HTTP client would use more CPU than the measured server. */
 function sendRequests({ port, path, body, check }: HttpLoad, until: number, latencies: number[]): Promise<void> {
-  const head = `POST ${path} HTTP/1.1\r\nhost: localhost:${port}\r\ncontent-type: application/json\r\n`;
-  const request = Buffer.from(`${head}content-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`);
+  const content =
+    body === undefined ? '\r\n' : `content-type: application/json\r\ncontent-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
+  const encode = (target: string) => `${body === undefined ? 'GET' : 'POST'} ${target} HTTP/1.1\r\nhost: localhost:${port}\r\n${content}`;
+  const request = typeof path === 'string' ? Buffer.from(encode(path)) : undefined;
+  const nextRequest = () => (typeof path === 'string' ? request! : encode(path()));
   return new Promise((resolve, reject) => {
     const socket = connect({ port, host: '127.0.0.1', noDelay: true });
     let sent = 0;
@@ -39,7 +43,7 @@ function sendRequests({ port, path, body, check }: HttpLoad, until: number, late
     let bodyStart = 0;
     const send = () => {
       sent = performance.now();
-      socket.write(request);
+      socket.write(nextRequest());
     };
     socket.setEncoding('latin1');
     socket.on('error', reject);

@@ -1,6 +1,6 @@
 import { deliveryRates } from '../end-to-end/loads.ts';
 import { formatMedian, formatNumber } from '../statistics.ts';
-import { type CaseName, type Metric, type Results, type Subject, valuesOf } from './results.ts';
+import { type CaseName, type Metric, type Results, type Run, type Subject, valuesOf } from './results.ts';
 import { stackShape } from './stack-at-rest.ts';
 
 /** One metric of one case, in a table or a chart. */
@@ -77,4 +77,9 @@ export const rowsWithFsync: readonly Row[] = [rows.small, rows.tls, rows.large, 
 /** Formats the median and range of one subject. */
 export function formatValues({ cases }: Results, { name, metric }: Pick<Row, 'name' | 'metric'>, subject: Subject): string {
   return formatMedian(valuesOf(cases[name], subject, metric), units[metric]);
+}
+
+/** Describes a machine in one phrase. */
+export function formatMachine({ cores, cpu, memoryGb, system }: Run['machine']): string {
+  return `${cores} cores (${cpu}), ${memoryGb} GB of memory, ${system}`;
 }

@@ -18,6 +18,12 @@ const shortenedBenchmarks: readonly ShortRun[] = [
   { script: 'benchmark report', shorter: [], more: '--smoke', expectedOutput: / busyDelivery: [\d,.]+ ms against / },
   { script: 'benchmark backup', shorter: [], more: '--smoke', expectedOutput: /^(met|missed): restore: [\d.]+ /m },
   {
+    script: 'benchmark interfaces',
+    shorter: [],
+    more: '--smoke --save',
+    expectedOutput: /(met|missed): reset: [\d.]+, .*Wrote the results/s,
+  },
+  {
     script: 'benchmark load',
     shorter: [],
     more: '--seconds 0.2 --rounds 1',
