@@ -35,6 +35,12 @@ test('the syntax check accepts exactly the texts that JSON.parse accepts, and re
   );
 });
 
+test.each(['{"value":1 "key":2}]', '{"value":1}]{}'])('the error in a later group names its position in the whole array: %s', (end) => {
+  const text = `[{"value":"a"},\n{"value":"b"},\n${end}`;
+
+  expect(errorOf(() => [...splitRecords(text, 0)])).toBe(findJsonError(text)!.replace(/ \(line .*/, ''));
+});
+
 test('the fields of a record keep their source text, with any white space', () => {
   fc.assert(
     fc.property(validJson, (json) => {

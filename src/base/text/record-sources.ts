@@ -54,8 +54,7 @@ export function splitRecord(text: string): RecordSources {
 export function* splitRecords(text: string, minLength: number): Generator<RecordSources[], void, undefined> {
   let group: RecordSources[] = [];
   let start = 0;
-  // Let JSON.parse start at the group, so that it never builds the values of the whole array. The 0 stands for the earlier groups.
-  const fail = () => throwSyntaxError(start === 0 ? text : `[0${text.slice(start)}`);
+  const fail = () => (start === 0 ? throwSyntaxError(text) : throwSyntaxErrorAfter(text, start));
   let at = skipSpace(text, skipSpace(text, 0) + 1);
   for (let hasNext = text[at] !== ']'; hasNext; ) {
     const sources = new RecordSources();
@@ -78,4 +77,17 @@ export function* splitRecords(text: string, minLength: number): Generator<Record
 function throwSyntaxError(text: string): never {
   JSON.parse(text);
   throw new Error('JSON.parse accepts a text that the syntax check has rejected');
+}
+
+/** Describes an error in an array after the comma at `start`, without building the values of the earlier elements. */
+function throwSyntaxErrorAfter(text: string, start: number): never {
+  const earlier = '[0';
+  try {
+    throwSyntaxError(earlier + text.slice(start));
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    // Remove the line and the column, because they count from `start`.
+    const inWholeText = (_: string, position: string) => `at position ${start - earlier.length + Number(position)}`;
+    throw new SyntaxError(error.message.replace(/at position (\d+)( \(line \d+ column \d+\))?$/, inWholeText));
+  }
 }
