@@ -4,6 +4,10 @@ import { InvalidInputError } from '#util/user-error.ts';
 
 type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 
+const strictly = { fatal: true, ignoreBOM: true };
+/** Shared, because creating a decoder takes longer than decoding a small body. */
+const utf8Decoder = new TextDecoder('utf-8', strictly);
+
 /** A line of a text cannot be read. The message names the source, the line and the remedy. */
 export class InvalidTextError extends InvalidInputError {
   /** Starts at 1. */
@@ -43,7 +47,7 @@ export function decodeExactly(bytes: Uint8Array, source: string, mark = readByte
   const { encoding, markBytes } = mark;
   const content = markBytes === 0 ? bytes : bytes.subarray(markBytes);
   try {
-    const text = new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(content);
+    const text = (encoding === 'utf-8' ? utf8Decoder : new TextDecoder(encoding, strictly)).decode(content);
     if (!text.includes('\0')) return text;
   } catch (error) {
     if ((error as Error).name !== 'TypeError') throw error;

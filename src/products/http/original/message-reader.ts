@@ -38,7 +38,7 @@ export async function readMessage(context: MessageContext, topic: KnownTopic, pa
   // Disable the retries of single requests. This function does all retries itself, so that they share one deadline.
   const cluster = new ClusterWithTimeouts(context.cluster, 0, requestTimeoutMs);
   for (;;) {
-    const result = await readOnce({ ...context, cluster }, topic, partition, offset);
+    const result = await readOnce(context, cluster, topic, partition, offset);
     if (!(result instanceof HttpProblem)) return result;
     if (clock.monotonic() + backoffMs(backoffs.request) > deadline) throw result;
     if (!(await server.whenReady(deadline - clock.monotonic()))) throw notReadyError(server.readiness().why);
@@ -49,14 +49,14 @@ export async function readMessage(context: MessageContext, topic: KnownTopic, pa
 /** Makes one attempt to read the message. Returns a problem if another attempt may succeed. */
 async function readOnce(
   context: MessageContext,
+  cluster: Cluster,
   { name: topic, id: topicId }: KnownTopic,
   partition: number,
   offset: bigint,
 ): Promise<ReadResult | HttpProblem> {
-  const { cluster, caller } = context;
   try {
     const outcome = await readPartition(cluster, { topic, topicId, partition, offset, leaderEpoch: -1 }, oneBatch);
-    caller.authorize('read', { topic });
+    context.caller.authorize('read', { topic });
     if (outcome.type === 'batches') {
       const batch = storedBatchesOf(outcome.fetched).find(({ lastOffset }) => lastOffset >= offset);
       if (batch !== undefined) return await extractMessage(cluster, batch, offset, outcome.fetched);

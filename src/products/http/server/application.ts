@@ -42,7 +42,8 @@ export async function buildApplication(
   // Disable Fastify's body parsers, because RequestBody reads the body later. JSON routes ignore the Content-Type, because curl -d sends
   // application/x-www-form-urlencoded.
   application.removeAllContentTypeParsers();
-  application.addContentTypeParser('*', (_request, _stream, done) => done(null));
+  // Name JSON too, because Fastify parses a Content-Type again in each request if only `*` matches it.
+  for (const type of ['*', 'application/json']) application.addContentTypeParser(type, (_request, _stream, done) => done(null));
   // Pass Buffers through explicitly. Under jsdom, Fastify does not recognize a Buffer, unless Fastify was bundled with the real globals.
   application.setReplySerializer((payload) => (Buffer.isBuffer(payload) ? (payload as never) : JSON.stringify(payload)));
   addRequestHooks(application, options, apiOfUrl);
@@ -86,7 +87,8 @@ async function serve(route: Route, context: RouteContext, validator: InputValida
     quota.check();
     request.quota = quota;
     const json = route.body && validator.checkBody(route.body, await body.json(), route.api);
-    const input = { ...validator.checkParameters(route, request), body: json, headers: request.headers };
+    const { params, query } = validator.checkParameters(route, request);
+    const input = { params, query, body: json, headers: request.headers };
     if (!route.worksWithoutController) await waitUntilReady(context);
     let result = await quota.measure(() => route.handle(input, context, request, reply));
     if (route.kind === 'json') {

@@ -79,7 +79,8 @@ function createContextFactory(
   closing: AbortSignal,
 ): (request: FastifyRequest, route: Route, reply: FastifyReply) => RouteContext {
   const retryTimeouts = { ...defaultRetryTimeouts, ...options.retryTimeouts };
-  const bodies = { maxBytes: limits.bodyBytes, memory: new BodyMemory({ clock, limits }), parsing: new Semaphore(1), clock };
+  const bodyMemory = new BodyMemory({ clock, limits });
+  const parsing = new Semaphore(1);
   const { broker } = backend;
   const decodedMemory = new DecodedMemory(memory);
   const waitingProbes = new WaitingProbes();
@@ -105,8 +106,9 @@ function createContextFactory(
         ? new ClientQuota(undefined, quotaClient, undefined, clock)
         : new ClientQuota(broker?.quotas, quotaClient, route.quota, clock);
     const { cluster, sharedCluster, hasSession } = backend.accessOf(client);
-    const services = sharedServicesOf(sharedCluster);
+    const { producer, tails, idleWorkers } = sharedServicesOf(sharedCluster);
     const share = memory.shareOf(quota.user);
+    // Use no spread here, because V8 adds each property after a spread in a slow call.
     return {
       cluster: new ClusterWithTimeouts(cluster, retryTimeouts.leaderMs),
       hasSession,
@@ -114,7 +116,9 @@ function createContextFactory(
       broker,
       caller: createLiveCaller(broker?.rightsOf(client), client.login),
       clock,
-      ...services,
+      producer,
+      tails,
+      idleWorkers,
       retryTimeouts,
       readyWaitMs,
       closing,
@@ -123,7 +127,7 @@ function createContextFactory(
       metrics,
       client,
       quota,
-      body: new RequestBody(request.raw, { ...bodies, quota, share }),
+      body: new RequestBody(request.raw, { maxBytes: limits.bodyBytes, memory: bodyMemory, parsing, clock, quota, share }),
       memory: share,
       decoded: new DecodedResults(decodedMemory, quota.user, reply.raw),
       log,

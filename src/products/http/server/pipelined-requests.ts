@@ -17,14 +17,15 @@ const endOfHeaders = Buffer.from('\r\n\r\n');
  */
 const minSliceBytes = 128;
 
-const finishing = new WeakSet<IncomingMessage>();
+/** Marks a request. A `WeakSet` would make the garbage collector do extra work for each request. */
+const isFinishing = Symbol('isFinishing');
 
 /**
  * Lets a request get its response after the client has closed its side of the connection. Other requests end then, because a client that
  * has left looks the same, and its long poll must not go on.
  */
-export function finishAfterHalfClose(request: IncomingMessage): void {
-  finishing.add(request);
+export function finishAfterHalfClose(request: IncomingMessage & { [isFinishing]?: true }): void {
+  request[isFinishing] = true;
 }
 
 export interface PipelineOptions {
@@ -76,7 +77,7 @@ export class PipelinedRequests {
 
   /** Whether a request in progress must get its response, although the client has closed its side of the connection. */
   get outlastsHalfClose(): boolean {
-    return this.#inProgress.some(({ req }) => finishing.has(req));
+    return this.#inProgress.some(({ req }) => isFinishing in req);
   }
 
   /** Whether the connection has requests that are being handled. */

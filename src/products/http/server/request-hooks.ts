@@ -199,7 +199,7 @@ function mayChange({ method, query, route }: FastifyRequest): boolean {
  */
 function checkEncoding({ url = '', headers }: Pick<IncomingMessage, 'url' | 'headers'>): void {
   const start = url.indexOf('?');
-  if (start >= 0 && !isPercentEncoded(url.slice(start + 1))) {
+  if (start >= 0 && url.includes('%', start) && !isPercentEncoded(url.slice(start + 1))) {
     const hint = 'Encode parameters as UTF-8 and then as a URL component, for example % as %25. With curl, use -G --data-urlencode.';
     throw new HttpProblem(400, 'INVALID_REQUEST', 'The query string is not valid percent-encoded UTF-8.', { details: { hint } });
   }
