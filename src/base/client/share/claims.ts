@@ -1,5 +1,5 @@
 import { Backoff, ignoreError, type Random, waitUpTo } from '#platform';
-import { errorSentence, KafkaError, type LogRecord } from '#protocol';
+import { type ErrorName, errorSentence, KafkaError, type LogRecord } from '#protocol';
 import { shareAcknowledge } from '#protocol/apis/share-acknowledge.ts';
 import type { ShareFetchResponse } from '#protocol/apis/share-fetch.ts';
 import type { Cluster } from '../cluster.ts';
@@ -8,9 +8,12 @@ import { type KnownTopic, partitionOf } from '../metadata.ts';
 import { readMetadata } from '../read-metadata.ts';
 import { isRetriableFailure } from '../retry.ts';
 import type { IdleWorkers, Queue } from './idle-workers.ts';
+import { prepareShareGroup } from './prepare-group.ts';
 import { partitionsOf, type SharedPartition, type ShareFetchLimits, ShareSession } from './share-session.ts';
 
 const retryDelays = { initialMs: 50, maxMs: 500 };
+/** The errors of a ShareFetch after the topic or the group was deleted. The group then needs new start offsets. */
+const errorsAfterDeletion: ReadonlySet<ErrorName> = new Set(['UNKNOWN_TOPIC_ID', 'UNKNOWN_TOPIC_OR_PARTITION']);
 const maxLostRenewals = 5;
 /**
  * Maximum memory for the decoded records of one claim. If the broker has locked more records than fit, the rest are left out of the claim.
@@ -85,6 +88,7 @@ export interface ClaimedRecords {
 
 /**
  * Locks records for a new member of a share group (KIP-932). Asks one broker at a time, and stops at the first broker that returns records.
+ * Keeps waiting if the group is deleted, or a topic is deleted and created again.
  * @returns undefined if there are no records within `waitMs`
  * @throws KafkaError, NetworkError
  */
@@ -94,20 +98,25 @@ export async function claimRecords(cluster: Cluster, options: ClaimOptions): Pro
   const startedAt = clock.monotonic();
   const passedMs = () => clock.monotonic() - startedAt;
   const backoff = new Backoff(retryDelays);
+  const names = options.topics.map(({ name }) => name);
   let { topics } = options;
+  let lacksOffsets = false;
   const claim = (partitions: readonly SharedPartition[]) => claimOnce(cluster, { ...options, topics }, partitions);
   for (;;) {
     try {
+      if (lacksOffsets && topics.length > 0 && !signal?.aborted) await prepareShareGroup(cluster, groupId, options.random.uuid(), names);
       let found = await claim(partitionsOf(topics));
       while (found === undefined && passedMs() < waitMs && !signal?.aborted)
         found = await idleWorkers.claimWhenAvailable({ groupId, topics }, { timeoutMs: Math.ceil(waitMs - passedMs()), signal }, claim);
       return found;
     } catch (error) {
       if (!isRetriableFailure(error) || signal?.aborted || passedMs() >= Math.max(waitMs, retryTimeoutMs)) throw error;
+      lacksOffsets = error instanceof KafkaError && errorsAfterDeletion.has(error.errorName);
     }
-    await waitUpTo(clock, backoff.nextDelayMs(), undefined, signal);
-    const names = topics.map(({ name }) => name);
-    topics = [...(await readMetadata(cluster, names)).topics.values()];
+    do {
+      await waitUpTo(clock, backoff.nextDelayMs(), undefined, signal);
+      topics = [...(await readMetadata(cluster, names)).topics.values()];
+    } while (topics.length === 0 && passedMs() < waitMs && !signal?.aborted);
   }
 }
 

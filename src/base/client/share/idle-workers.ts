@@ -120,12 +120,15 @@ class WatchedQueue {
     this.#workers.delete(worker);
   }
 
-  /** The partitions with their current leaders. Empty if no worker waits. */
+  /**
+   * The partitions with their current leaders. Empty if no worker waits. A deleted topic keeps its first leaders, so that each worker
+   * learns of the deletion from its own claim.
+   */
   #wantedPartitions(): SharedPartition[] {
     const { topics } = this.#cluster.metadata;
     return partitionsOf(this.#workers.size + this.#claims.size === 0 ? [] : this.#queue.topics).map((each) => ({
       ...each,
-      leader: topics.byId(each.topicId)?.partitions[each.partition]?.leader ?? -1,
+      leader: topics.byId(each.topicId)?.partitions[each.partition]?.leader ?? each.leader,
     }));
   }
 
