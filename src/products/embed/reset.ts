@@ -15,7 +15,7 @@ import { untilAllMarkersWritten } from './ending-transactions.ts';
 import { resetGroups } from './groups.ts';
 import { removeOtherAccess } from './security/restore-access.ts';
 import { replaceTopics } from './topics.ts';
-import type { UntouchedTopics } from './untouched-topics.ts';
+import { findTopicsWithOffsets, type UntouchedTopics } from './untouched-topics.ts';
 import { waitUntil } from './wait-until.ts';
 
 /**
@@ -76,7 +76,7 @@ export interface ResetParts {
 /**
  * Resets a cluster to the topics, schemas, seed records, users and ACLs of a description. No open transactions or dynamic configs remain.
  * Running applications keep working: their consumers stay in their groups, their topics are emptied instead of deleted, and their
- * transactional ids keep the same producer ids. Topics that are still as they were created stay as they are.
+ * transactional ids keep the same producer ids. Empty topics that are still as they were created stay as they are.
  */
 export async function resetState(
   { direct: cluster, brokers, clients, emptied, untouched }: ResetParts,
@@ -93,14 +93,13 @@ export async function resetState(
   await cluster.clock.nextTurn();
   await cluster.clock.nextTurn();
   await untilSameMetadata(cluster);
-  const unchanged = await untouched.find(cluster, description);
+  const withOffsets = await findTopicsWithOffsets(cluster);
   const members = await resetGroups(cluster, clients);
   const inUse = clients.topicsInUse(members.map(({ memberId }) => memberId));
   for (const { topic } of members.flatMap(({ partitions }) => partitions ?? [])) inUse.add(topic);
   for (const name of ofRegistry) inUse.delete(name);
 
-  // A running consumer gets the seed records again in each test.
-  for (const { name, records } of description.topics) if (records.length > 0 && inUse.has(name)) unchanged.delete(name);
+  const unchanged = untouched.find(cluster, description.topics, withOffsets);
   const topics = description.topics.filter(({ name }) => !unchanged.has(name));
   const declared = new Map(topics.map((topic) => [topic.name, topic]));
   const isInternal = keepSchemas ? isSystemTopic : isInternalTopic;
@@ -119,7 +118,7 @@ export async function resetState(
   ]);
   emptied.undeclared = new Set([...keptNames].filter((name) => !declared.has(name)));
   await applySetUp(cluster, { ...description, topics }, { emptied: keptNames });
-  untouched.noteCreated(cluster, created, description);
+  untouched.noteCreated(cluster, created);
   clients.reset([...deleted, ...[...unchanged].filter((name) => !inUse.has(name))]);
 }
 

@@ -117,7 +117,7 @@ async function startBrokers(
     applySetUp(direct, description, { warn: (message) => warn(logger, message) }),
     untilCoordinatorsLoaded(direct, remainingMs(), signal),
   ]);
-  untouched.noteCreated(direct, missing, description);
+  untouched.noteCreated(direct, missing);
   for (const { broker } of brokers) broker?.admitClients();
 }
 

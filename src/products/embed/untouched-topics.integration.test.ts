@@ -9,10 +9,10 @@ const seeds = [
 const topics = {
   orders: 2,
   payments: {},
-  prices: { partitions: 1, config: { 'cleanup.policy': 'compact', 'segment.ms': 60_000 }, records: seeds },
-  quotes: { partitions: 1, config: { 'retention.ms': 3_600_000 }, records: seeds },
+  prices: { partitions: 1, config: { 'cleanup.policy': 'compact', 'segment.ms': 60_000 } },
+  quotes: { partitions: 1, records: seeds },
 };
-/** The seed records of `quotes` could expire, so every reset writes them again. */
+/** Every reset writes seed records again. */
 const alwaysRecreated = 'quotes';
 
 let cluster: KafkaCluster;
@@ -42,11 +42,21 @@ async function recreatedBy(reset: () => Promise<void> = () => cluster.reset()): 
   return names.filter((_, index) => before[index] !== after[index]);
 }
 
-test('a reset leaves untouched topics alone, with their seed records, also if a test has read them', async () => {
+test('a reset leaves untouched topics alone, also if a test has read them', async () => {
   await cluster.records('prices');
 
   expect(await recreatedBy()).toEqual([alwaysRecreated]);
-  expect(await cluster.records('prices')).toMatchObject(seeds);
+});
+
+test('seed records have the time of the last reset', async () => {
+  await cluster.records('quotes');
+  const resetAt = Date.now();
+
+  await cluster.reset();
+
+  const records = await cluster.records('quotes');
+  expect(records).toMatchObject(seeds);
+  for (const { timestamp } of records) expect(Number(timestamp)).toBeGreaterThanOrEqual(resetAt);
 });
 
 test.each([
@@ -66,14 +76,18 @@ test.each([
     topic: 'payments',
     make: () => cluster.deleteTopics(['payments']).then(() => cluster.createTopics({ payments: 7 })),
   },
-  { change: 'a compaction', topic: 'prices', make: () => cluster.advanceTime(600_000) },
+  {
+    change: 'a record that has expired',
+    topic: 'payments',
+    make: () => cluster.produce('payments', 'tea').then(() => cluster.advanceTime(30 * 24 * 3_600_000)),
+  },
   { change: 'a claim of a share group', topic: 'orders', make: () => send('POST', '/groups/workers/claims?topic=orders') },
   {
     change: 'a committed offset',
     topic: 'prices',
     make: async () => {
       const admin = createClient().admin();
-      await admin.setOffsets({ groupId: 'billing', topic: 'prices', partitions: [{ partition: 0, offset: '2' }] });
+      await admin.setOffsets({ groupId: 'billing', topic: 'prices', partitions: [{ partition: 0, offset: '0' }] });
       await admin.disconnect();
     },
   },
@@ -85,8 +99,30 @@ test.each([
 });
 
 test('a reset creates an untouched topic again if its declaration has changed', async () => {
-  const changed = { orders: 3, payments: { config: { 'retention.ms': 5_000 } }, prices: { ...topics.prices, records: seeds.toReversed() } };
+  const changed = { orders: 3, payments: { config: { 'retention.ms': 5_000 } }, prices: { ...topics.prices, records: seeds } };
 
   expect(await recreatedBy(() => cluster.reset({ topics: changed }))).toEqual(Object.keys(topics));
   expect(await recreatedBy()).toEqual(Object.keys(topics));
+});
+
+test.each([
+  { event: 'a reset', make: () => cluster.reset() },
+  {
+    event: 'a deletion and a later creation of their topic',
+    make: async () => {
+      await cluster.deleteTopics(['orders']);
+      await send('POST', '/groups/others/claims?topic=payments&wait=300ms');
+      await cluster.createTopics({ orders: 2 });
+    },
+  },
+])('all idle HTTP workers get jobs after $event', { timeout: 60_000 }, async ({ make }) => {
+  const claim = (wait: string) => send('POST', `/groups/workers/claims?topic=orders&limit=1&wait=${wait}`);
+  await send('PATCH', '/groups/workers/config', { 'share.auto.offset.reset': 'earliest' });
+  const workers = Array.from({ length: 6 }, () => claim('20s'));
+  await claim('1s');
+
+  await make();
+  await cluster.produce('orders', Array<string>(6).fill('job'));
+
+  expect(await Promise.all(workers)).toMatchObject(Array(6).fill({ records: [{ value: 'job', deliveryCount: 1 }] }));
 });
