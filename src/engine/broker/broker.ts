@@ -77,6 +77,8 @@ export class Broker {
   readonly #parts: BrokerParts;
   readonly #http: HttpListener | undefined;
   #stopping: Promise<void> | undefined;
+  /** Undefined until the broker has caught up with the metadata log. */
+  #cleanupStart: Promise<void> | undefined;
 
   /**
    * Opens the data directory and the listeners, and contacts the other brokers. Resolves when the port accepts connections. Use {@link
@@ -157,11 +159,7 @@ export class Broker {
     membership.start(() => this.health.trouble);
     monitoring.sampler.start();
     this.backup.monitor.start();
-    logDirectory.startHousekeeping({
-      retentionCheckMs: settings.retentionCheckMs,
-      cleaner: () => readCleanerSettings(configs, image(), settings.memory),
-      scrubber: { intervalMs: settings.scrubIntervalMs },
-    });
+    logDirectory.startHousekeeping({ scrubber: { intervalMs: settings.scrubIntervalMs } });
     void membership.whenRunning().then(() => {
       // This event tells packaging/load-program.ts to save the compiled code of this program.
       channel('kafka-lite-cluster.broker-running').publish({ brokers: this.#options.config.peers.length + 1 });
@@ -169,8 +167,19 @@ export class Broker {
         void joinQuorum(this, { address: opened.endpoints[0]!, clock, log, isStopping: () => this.#stopping !== undefined });
       for (const warning of explainShadowedSettings(image(), configs)) log.warn({}, warning);
       access.catchUpGate.open();
-      return metadata.roles.isBroker ? this.replicaManager.removeDeletedTopics() : undefined;
+      this.#cleanupStart = this.#startCleanup();
+      return this.#cleanupStart;
     });
+  }
+
+  /** Starts retention and compaction. Until a broker has caught up with the metadata log, its logs have default or outdated configs. */
+  async #startCleanup(): Promise<void> {
+    const { configs, settings, logDirectory } = this.#parts.opened;
+    const { roles, common } = this.#parts.metadata;
+    // This runs after all earlier changes to the logs, including those of their configs.
+    if (roles.isBroker) await this.replicaManager.removeDeletedTopics();
+    const cleaner = () => readCleanerSettings(configs, common.image(), settings.memory);
+    logDirectory.startCleanup({ retentionCheckMs: settings.retentionCheckMs, cleaner });
   }
 
   get port(): number {
@@ -200,6 +209,8 @@ export class Broker {
    * this method after they have advanced their clock.
    */
   async runMaintenance(): Promise<void> {
+    if (this.#cleanupStart === undefined) return;
+    await this.#cleanupStart;
     const { configs, settings, logDirectory } = this.#parts.opened;
     const { image } = this.#parts.metadata.common;
     await logDirectory.applyRetention();

@@ -274,7 +274,7 @@ class RandomRun implements Recording {
       journalFileBytes,
       maxJournalAppendBytes,
     });
-    this.#directory.startHousekeeping({ checkpointMs: 100, retentionCheckMs: 1_000_000 });
+    this.#directory.startHousekeeping({ checkpointMs: 100 });
     if (this.#directory.failedPartitions().length > 0) throw this.#directory.failedPartitions()[0]!.failure;
     this.expectations.setCleanShutdownMarker('no');
     for (const log of this.#directory.partitions()) {

@@ -56,12 +56,15 @@ export interface LogDirectoryOptions {
 }
 
 export interface HousekeepingOptions {
-  /** How often retention runs, and how often segments older than segment.ms are rolled. */
-  retentionCheckMs?: number;
   /** How often the recovery points and high watermarks are written to disk. */
   checkpointMs?: number;
-  /** Returns the settings of the log cleaner. Called before each compaction. Default: no compaction. */
-  cleaner?: () => CleanerSettings;
   /** Settings of the background task that searches inactive segments for corruption. Default: no check. */
   scrubber?: ScrubberOptions;
+}
+
+export interface CleanupOptions {
+  /** How often retention runs, and how often segments older than segment.ms are rolled. */
+  retentionCheckMs?: number;
+  /** Returns the settings of the log cleaner. Called before each compaction. Default: no compaction. */
+  cleaner?: () => CleanerSettings;
 }

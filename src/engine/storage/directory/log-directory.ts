@@ -13,7 +13,7 @@ import {
   type Timer,
 } from '#platform';
 import { KafkaError } from '#protocol';
-import { awaitLater, DurationHistogram, SingleFlight } from '#util';
+import { DurationHistogram, SingleFlight } from '#util';
 import { type CleanerSettings, LogCleaner } from '../cleaner/log-cleaner.ts';
 import { Scrubber } from '../cleaner/scrubber.ts';
 import { BackgroundWrites } from '../disk/background-writes.ts';
@@ -40,7 +40,6 @@ import type { LogHost } from '../log/log-host.ts';
 import { PartitionLog } from '../log/partition-log.ts';
 import { RetentionClock } from '../log/retention-clock.ts';
 import { FirstBatches } from '../producers/first-batches.ts';
-import { limitProducers } from '../producers/producer-limit.ts';
 import { forgetEvictedRecords } from '../read/file-batches.ts';
 import { ReadAhead } from '../read/read-ahead.ts';
 import { TailCache } from '../read/tail-cache.ts';
@@ -52,8 +51,9 @@ import { Repairs } from '../recovery/repairs.ts';
 import { DamagedLogs } from '../repair/damaged-logs.ts';
 import { IndexCache } from '../segment/index-file.ts';
 import { DirectoryCheckpoints } from './directory-checkpoints.ts';
+import { DirectoryRetention } from './directory-retention.ts';
 import { lockDataDirectory } from './lock-directory.ts';
-import type { HousekeepingOptions, LogDirectoryOptions } from './log-directory-options.ts';
+import type { CleanupOptions, HousekeepingOptions, LogDirectoryOptions } from './log-directory-options.ts';
 import { type FailedPartition, PartitionLoader, type PartitionProperties } from './partition-loader.ts';
 import {
   type AcceptedDamage,
@@ -136,6 +136,7 @@ export class LogDirectory {
   readonly #idleSaving = new SingleFlight(() => this.saveIdleLogs());
   readonly #evictionCheck = new SingleFlight(() => this.forgetEvictedRecords());
   readonly #cleaner: LogCleaner;
+  readonly #retention: DirectoryRetention;
   readonly #journal: Journal | undefined;
   readonly #writes: BackgroundWrites;
   #timers: Timer[] = [];
@@ -241,6 +242,8 @@ export class LogDirectory {
       syncDataDirectory: () => this.#directorySync.run(),
     };
     this.#cleaner = new LogCleaner(this.#host, () => [...this.#usedLogs]);
+    const { maxProducers = Number.POSITIVE_INFINITY } = options;
+    this.#retention = new DirectoryRetention({ host: this.#host, logs: this.#usedLogs, maxProducers });
     this.damagedLogs = new DamagedLogs(this.#host, this.#cleaner, damagedLogs);
     this.scrubber = new Scrubber({ clock, logger: this.#logger, logs: () => [...this.#usedLogs] });
   }
@@ -502,20 +505,17 @@ export class LogDirectory {
     return { ...state, ...replica, disk, clock, dataDirectory: this.path, directory };
   }
 
-  /** Starts the periodic tasks: retention, rolling old segments, checkpoints, compaction, and monitoring the disk. */
-  startHousekeeping({ retentionCheckMs = 300_000, checkpointMs = 1000, cleaner, scrubber }: HousekeepingOptions = {}): void {
-    if (cleaner) void this.#cleaner.run(cleaner);
+  /** Starts the periodic tasks that delete no records: checkpoints, monitoring the disk, and expiring caches. */
+  startHousekeeping({ checkpointMs = 1000, scrubber }: HousekeepingOptions = {}): void {
     if (scrubber) void this.scrubber.run(scrubber);
     const { clock } = this.#host;
     // DirectoryHealth reports disk errors, so they are logged here only at level debug.
     const inBackground = (work: Promise<void>, what: string) => background(work, this.#logger, what, 'debug');
     this.#timers.push(
-      clock.every(retentionCheckMs, () => void this.applyRetention()),
       clock.every(checkpointMs, () => inBackground(this.checkpoint(), 'save the checkpoints')),
       clock.every(diskCheckMs, () => this.monitor.check()),
       clock.every(diskCheckMs, () => this.#host.readAhead.expire()),
       clock.every(tailExpiryMs, () => this.#host.cache.expire()),
-      clock.every(retentionCheckWhileFullMs, () => void (this.monitor.isFull && this.applyRetention())),
       clock.every(idleCheckMs, () => inBackground(this.#idleSaving.run(), 'save idle logs')),
       clock.every(evictionCheckMs, () => inBackground(this.#evictionCheck.run(), 'check the page cache')),
     );
@@ -523,33 +523,22 @@ export class LogDirectory {
   }
 
   /**
-   * Deletes segments that exceed the retention, and rolls active segments that are older than segment.ms. When the promise resolves, the
-   * rolled segments are on disk and can be compacted.
+   * Starts retention and compaction. Call this only when each log has the current configs of its topic. A log that was loaded at startup
+   * has the broker's defaults until then, which may delete records that its topic keeps.
    */
-  async applyRetention(): Promise<void> {
-    const { scheduler } = this.#host.clock;
-    const rolled: Promise<void>[] = [];
-    for (const log of [...this.#usedLogs]) {
-      await scheduler.pause();
-      if (this.#health.failure || this.#closed) return;
-      try {
-        const now = this.retentionClock.now();
-        if (log.rollIfDue(now)) rolled.push(awaitLater(log.syncFiles()));
-        await log.applyRetention(now);
-      } catch (error) {
-        this.#logger.warn(
-          { partition: log.name, error: String(error) },
-          'could not delete old segments of a partition: retrying at the next retention check',
-        );
-      }
-    }
-    const { maxProducers = Number.POSITIVE_INFINITY } = this.#options;
-    await limitProducers(
-      Array.from(this.#usedLogs, (log) => log.producers),
-      maxProducers,
-      { now: this.#host.clock.now(), clock: this.#host.clock },
+  startCleanup({ retentionCheckMs = 300_000, cleaner }: CleanupOptions = {}): void {
+    if (this.#isClosing || this.#health.failure) return;
+    if (cleaner) void this.#cleaner.run(cleaner);
+    const { clock } = this.#host;
+    this.#timers.push(
+      clock.every(retentionCheckMs, () => void this.applyRetention()),
+      clock.every(retentionCheckWhileFullMs, () => void (this.monitor.isFull && this.applyRetention())),
     );
-    await Promise.allSettled(rolled);
+  }
+
+  /** Applies retention now; see {@link DirectoryRetention.applyToAll}. */
+  applyRetention(): Promise<void> {
+    return this.#retention.applyToAll();
   }
 
   /**
