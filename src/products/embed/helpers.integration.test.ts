@@ -12,10 +12,13 @@ const readValues = async (topic: string, options?: Parameters<KafkaCluster['reco
   (await cluster.records(topic, options)).map(({ value }) => value);
 
 test.each([
-  { count: 100_000, config: {} },
-  { count: 2_000, config: { 'max.message.bytes': 1_000 } },
-])('produce() writes $count records to one partition with the settings $config', { timeout: 60_000 }, async ({ count, config }) => {
-  await cluster.createTopics({ many: { partitions: 1, config } });
+  { count: 100_000, maxBytes: 1_048_588 },
+  { count: 2_000, maxBytes: 1_000 },
+])('produce() writes $count records to one partition with max.message.bytes=$maxBytes', { timeout: 60_000 }, async ({
+  count,
+  maxBytes,
+}) => {
+  await cluster.createTopics({ many: { partitions: 1, config: { 'max.message.bytes': maxBytes } } });
   const values = Array.from({ length: count }, (_, index) => `record ${index}`);
 
   const written = await cluster.produce('many', values);
