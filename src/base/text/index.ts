@@ -1,5 +1,5 @@
 /** The text formats that the command line, the HTTP API and the console share. This folder also runs in browsers. */
-export { formatBytes, formatRecordBound, listFirst, pluralize } from './amounts.ts';
+export { formatBytes, formatRecordBound, listFirst, parseSize, pluralize } from './amounts.ts';
 export { originOfDeadLetter, resendGroupOf, warnOfResendGroup } from './dead-letters.ts';
 export { decodeExactly, decodeText, InvalidTextError, readByteOrderMark } from './decode-text.ts';
 export { durationExamples, formatDuration, parseDuration } from './duration.ts';

@@ -30,6 +30,7 @@ export { schemaConfigs } from './configs/schema-configs.ts';
 export { type PartValidation, readSchemaValidation, type SchemaValidation } from './configs/schema-validation.ts';
 export { hasRemoteStorage } from './configs/tiering-rules.ts';
 export { restoreInProgress, topicConfigs } from './configs/topic-configs.ts';
+export { parseTotalSize } from './configs/total-size.ts';
 export {
   checkBrokerProperties,
   checkConfig,

@@ -328,6 +328,11 @@ export class ReplicaManager {
     await this.#forEach(this.partitions.all(), (partition) => partition.close(shuttingDown));
   }
 
+  /** Calls `act` when the logs have the configs of all images that were applied so far, and of no later one. */
+  afterConfigChanges(act: () => void): void {
+    void this.#enqueue(async () => act());
+  }
+
   /** Runs `work` after all earlier changes to the logs. */
   #enqueue(work: () => Promise<void>): Promise<void> {
     return this.#changes.run(work).catch((error: unknown) => this.#handleError(error));

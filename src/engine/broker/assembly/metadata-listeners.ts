@@ -1,3 +1,4 @@
+import { parseTotalSize } from '#metadata';
 import { readConnectionLimits } from '../config/settings.ts';
 import { clearBackoffOfRegisteredBrokers } from '../services/replicas/replication-peers.ts';
 import type { BrokerParts } from './create-parts.ts';
@@ -46,6 +47,9 @@ function listenToImages({
     // Update the replicas before the catch-up check, the backup and the features, because those parts use the replicas. The leader and
     // follower roles start to change here.
     replicaManager.apply(image, delta);
+    // The limit waits for the topic configs, because an earlier change may have protected a topic from it.
+    const totalSize = parseTotalSize(configs.broker(image, 'log.retention.total.size'));
+    replicaManager.afterConfigChanges(() => opened.logDirectory.retention.setTotalSize(totalSize));
     for (const server of servers) server.updateLimits(readConnectionLimits(configs, image, server.listener.name));
     // Count ISR changes and elections only after this broker has registered. Before that, it replays old changes from the metadata log.
     if (membership.isRegisteredIn(image)) monitoring.telemetry.changes.note(delta, image);

@@ -34,6 +34,7 @@ import { shareConfigs } from './share-configs.ts';
 import { streamsConfigs } from './streams-configs.ts';
 import { tlsConfigs } from './tls-configs.ts';
 import { topicConfigs } from './topic-configs.ts';
+import { totalSizeRule } from './total-size.ts';
 
 const dynamicConfig = { dynamic: true } as const;
 const withoutEffect = { effect: 'inert' } as const;
@@ -222,9 +223,22 @@ const timeConfigs = [
 
 /** Configs of partition logs: retention, compaction and recovery. */
 const logConfigs = [
-  defineConfig('log.retention.check.interval.ms', 'long', 300_000, 'How often retention checks for segments to delete, in milliseconds.', {
-    rule: atLeast(1),
-  }),
+  defineConfig(
+    'log.retention.check.interval.ms',
+    'long',
+    300_000,
+    'How often retention checks for old segments, in milliseconds. Size limits apply at once, and an almost full disk is checked every 5 s.',
+    {
+      rule: atLeast(1),
+    },
+  ),
+  defineConfig(
+    'log.retention.total.size',
+    'string',
+    '-1',
+    'Experimental. Limit for all logs of a broker together: a size (10GiB), or a share of the disk (80%); -1 means no limit. Above it, the largest topics lose their oldest records. It never shortens internal topics, topics that are only compacted, or topics with retention.ms=-1. Apache Kafka has no such limit.',
+    { rule: totalSizeRule, ...dynamicConfig },
+  ),
   defineConfig(
     'log.segment.check.interval.ms',
     'long',

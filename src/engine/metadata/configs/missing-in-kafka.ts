@@ -39,6 +39,7 @@ const ownConfigs: ReadonlySet<string> = new Set([
   'log.flush.mode',
   'log.journal.file.bytes',
   'log.journal.max.append.bytes',
+  'log.retention.total.size',
   'log.segment.check.interval.ms',
   'log.set.aside.bytes',
   'memory.max.bytes',

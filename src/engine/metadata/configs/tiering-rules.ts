@@ -53,16 +53,6 @@ export function checkTieringConfigs(view: View, topic: string, before: Configs, 
   }
 }
 
-/** Warns if local.retention.bytes cannot be met, because replicas delete only whole segments. */
-export function tieringWarnings(view: View, topic: string, own: Configs): { fields: object; message: string }[] {
-  if (!readConfig('topic', own, 'remote.storage.enable')) return [];
-  const segmentBytes = view.configs.topic(view.image, topic, 'segment.bytes', own);
-  const localRetentionBytes = view.configs.topic(view.image, topic, 'local.retention.bytes', own);
-  if (localRetentionBytes < 0 || segmentBytes <= localRetentionBytes) return [];
-  const message = 'segment.bytes exceeds local.retention.bytes, but replicas delete only whole segments; lower segment.bytes';
-  return [{ fields: { topic, segmentBytes, localRetentionBytes }, message }];
-}
-
 function refuse(message: string): never {
   throw new KafkaError('INVALID_CONFIG', message);
 }

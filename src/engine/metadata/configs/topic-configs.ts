@@ -110,7 +110,7 @@ const definitions = [
     'file.delete.delay.ms',
     'long',
     60_000,
-    'Delay before the files of a deleted segment are removed from disk, in milliseconds. A full disk ends the delay.',
+    'Delay before the files of a deleted segment are removed from disk, in milliseconds. The delay ends early if the disk needs the space.',
     {
       rule: atLeast(0),
       synonyms: ['log.segment.delete.delay.ms'],
@@ -292,7 +292,7 @@ const definitions = [
     'retention.bytes',
     'long',
     -1,
-    'Maximum size of a partition before old segments are deleted; -1 means no limit. Applies if cleanup.policy includes delete.',
+    'Size to which a partition is shortened by deleting its oldest records; -1 means no limit. The partition keeps at least this much. Applies if cleanup.policy includes delete.',
     {
       synonyms: ['log.retention.bytes'],
     },
@@ -311,10 +311,16 @@ const definitions = [
       ],
     },
   ),
-  defineConfig('segment.bytes', 'int', 1_073_741_824, 'Maximum size of a segment before a new one is rolled. At least 1 MiB.', {
-    rule: atLeast(minSegmentBytes),
-    synonyms: ['log.segment.bytes'],
-  }),
+  defineConfig(
+    'segment.bytes',
+    'int',
+    1_073_741_824,
+    'Maximum size of a segment before a new one is rolled. At least 1 MiB. Segments are smaller on a small disk, and in a partition with a size limit.',
+    {
+      rule: atLeast(minSegmentBytes),
+      synonyms: ['log.segment.bytes'],
+    },
+  ),
   defineConfig(
     'segment.index.bytes',
     'int',

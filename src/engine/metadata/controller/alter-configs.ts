@@ -13,7 +13,7 @@ import type { ConfigDefinition } from '../configs/definition.ts';
 import { isControllerConfig } from '../configs/goals.ts';
 import { escapeUserInput } from '../configs/parse.ts';
 import { checkRegistryTopicConfigs } from '../configs/registry-topic.ts';
-import { checkTieringConfigs, tieringWarnings } from '../configs/tiering-rules.ts';
+import { checkTieringConfigs } from '../configs/tiering-rules.ts';
 import { checkChangedConfigs, findConfigDefinition, isPrivateConfig, splitListValue } from '../configs/validate.ts';
 import { brokerLoggerCode, type ConfigResource, configResourceCodes, replicationFactorOf, toConfigResource } from '../image/image.ts';
 import { explainInvalidTopicName } from '../topic-names.ts';
@@ -217,7 +217,7 @@ function findWarnings(state: ControllerState, change: ResourceChange): Warning[]
   const [partition] = resource === 'topic' ? state.image.topics.byName(name)!.partitions : [];
   return partition === undefined
     ? ineffectiveConfigWarnings(resource, name, changedValues(change), listenerNames(state))
-    : [...topicConfigWarnings(name, changedValues(change), replicationFactorOf(partition)), ...tieringWarnings(state, name, change.after)];
+    : topicConfigWarnings(name, changedValues(change), replicationFactorOf(partition));
 }
 
 /** The listeners that the brokers have registered, and the controller listeners. */

@@ -4,7 +4,7 @@ import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { Steps } from '#util';
 import { configSourceCodes } from '../configs/effective-configs.ts';
 import { escapeUserInput } from '../configs/parse.ts';
-import { checkTieringConfigs, tieringWarnings } from '../configs/tiering-rules.ts';
+import { checkTieringConfigs } from '../configs/tiering-rules.ts';
 import { configResourceCodes } from '../image/image.ts';
 import { applyRecords } from '../image/image-builder.ts';
 import { clusterMetadataTopic, collisionKey, explainInvalidTopicName, isInternalTopic } from '../topic-names.ts';
@@ -67,7 +67,6 @@ export function* createTopics(
       lowercaseNames.add(topic.name.toLowerCase());
       created.set(collisionKey(topic.name), topic.name);
       warnings.push(...topicConfigWarnings(topic.name, planned.configs, planned.replicationFactor));
-      warnings.push(...tieringWarnings(state, topic.name, planned.configs));
       topics.push(planned);
       rows.push(planned);
     } catch (thrown) {

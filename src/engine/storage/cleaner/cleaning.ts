@@ -212,7 +212,7 @@ export class Cleaning {
 
   #canMergeSegment(copy: Segment, bytes: Buffer | undefined, index: number, { mappedUpTo }: CleaningRules): boolean {
     const next = this.#view.segments[index]!;
-    return next.baseOffset < mappedUpTo && canMergeInto(copy, bytes?.length ?? 0, next, this.#view.endOffsetOf(next), this.#log.config);
+    return next.baseOffset < mappedUpTo && canMergeInto(copy, bytes?.length ?? 0, next, this.#view.endOffsetOf(next), this.#log);
   }
 
   async #wait<Result>(operation: () => Promise<Result>): Promise<Result> {

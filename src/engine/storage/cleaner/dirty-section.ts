@@ -70,11 +70,18 @@ function firstTimestampOf({ firstTimestamp }: Segment): number {
  * @param moreBytes size of a batch that will be added to `copy` first
  * @param end end offset of the next segment
  */
-export function canMergeInto(copy: Segment, moreBytes: number, next: Segment, end: bigint, config: LogConfig): boolean {
+export function canMergeInto(
+  copy: Segment,
+  moreBytes: number,
+  next: Segment,
+  end: bigint,
+  log: { config: LogConfig; maxSegmentBytes: number },
+): boolean {
+  const { config, maxSegmentBytes } = log;
   const offsetEntries = copy.offsetIndex.length + next.offsetIndex.length + 1;
   const timeEntries = copy.timeIndex.length + next.timeIndex.length + 2;
   return (
-    copy.size + moreBytes + next.size <= config.segmentBytes &&
+    copy.size + moreBytes + next.size <= maxSegmentBytes &&
     offsetEntries * 8 <= config.segmentIndexBytes &&
     timeEntries * 12 <= config.segmentIndexBytes &&
     copy.canIndex(end - 1n)

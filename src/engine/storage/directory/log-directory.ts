@@ -75,8 +75,10 @@ import {
 } from './salvage.ts';
 
 const diskCheckMs = 250;
-/** Interval between two runs of retention while the disk is full. Otherwise the interval is log.retention.check.interval.ms. */
-const retentionCheckWhileFullMs = 5000;
+/** Interval of {@link DirectoryRetention.check}. */
+const spaceCheckMs = 5000;
+/** Deleted files wait for file.delete.delay.ms only while they take less than this share of the free space, and of the limit for all logs. */
+const delayedShare = 0.02;
 /** Interval of {@link LogDirectory.saveIdleLogs}. A log without appends for this long is saved in the background. */
 const idleCheckMs = 30_000;
 /** Interval of {@link LogDirectory.forgetEvictedRecords}. */
@@ -103,6 +105,7 @@ export class LogDirectory {
   readonly syncTimes = new DurationHistogram();
   readonly monitor: DiskMonitor;
   readonly retentionClock: RetentionClock;
+  readonly retention: DirectoryRetention;
   readonly scrubber: Scrubber;
   readonly damagedLogs: DamagedLogs;
   readonly quarantine: Quarantine;
@@ -136,7 +139,6 @@ export class LogDirectory {
   readonly #idleSaving = new SingleFlight(() => this.saveIdleLogs());
   readonly #evictionCheck = new SingleFlight(() => this.forgetEvictedRecords());
   readonly #cleaner: LogCleaner;
-  readonly #retention: DirectoryRetention;
   readonly #journal: Journal | undefined;
   readonly #writes: BackgroundWrites;
   #timers: Timer[] = [];
@@ -172,7 +174,12 @@ export class LogDirectory {
       },
     });
     const handleError = (error: unknown) => this.#health.handleDiskError(error, this.path);
-    this.#removals = new DelayedRemovals({ disk, clock });
+    this.retention = new DirectoryRetention({
+      host: { clock, health: this.#health, monitor: this.monitor, logger: this.#logger, retentionClock: this.retentionClock },
+      logs: this.#usedLogs,
+      maxProducers: options.maxProducers ?? Number.POSITIVE_INFINITY,
+    });
+    this.#removals = new DelayedRemovals({ disk, clock, maxBytes: () => this.#maxDelayedBytes() });
     this.monitor.onChange(() => {
       if (this.monitor.isFull) this.#removals.removeNow();
     });
@@ -217,6 +224,7 @@ export class LogDirectory {
       path: this.path,
       logger: this.#logger,
       retentionClock: this.retentionClock,
+      sizeLimits: this.retention,
       health: this.#health,
       monitor: this.monitor,
       checkpoints: this.#checkpoints,
@@ -242,8 +250,6 @@ export class LogDirectory {
       syncDataDirectory: () => this.#directorySync.run(),
     };
     this.#cleaner = new LogCleaner(this.#host, () => [...this.#usedLogs]);
-    const { maxProducers = Number.POSITIVE_INFINITY } = options;
-    this.#retention = new DirectoryRetention({ host: this.#host, logs: this.#usedLogs, maxProducers });
     this.damagedLogs = new DamagedLogs(this.#host, this.#cleaner, damagedLogs);
     this.scrubber = new Scrubber({ clock, logger: this.#logger, logs: () => [...this.#usedLogs] });
   }
@@ -419,7 +425,8 @@ export class LogDirectory {
       const deleted = deletedPartitionDirectoryName(topic, partition, this.#host.random.bytes(16).toString('hex'));
       const hasFiles = log?.segments.hasFiles ?? true;
       await this.#closeAndRename(topic, partition, deleted);
-      if (hasFiles) this.#removeDirectoryLater(deleted, log?.config.fileDeleteDelayMs ?? this.#config.fileDeleteDelayMs);
+      if (hasFiles)
+        this.#removeDirectoryLater(deleted, log?.config.fileDeleteDelayMs ?? this.#config.fileDeleteDelayMs, log?.segments.size);
       this.quarantine.removeItemsOf(name);
     } else {
       await this.#renaming.get(name.toLowerCase());
@@ -513,7 +520,10 @@ export class LogDirectory {
     const inBackground = (work: Promise<void>, what: string) => background(work, this.#logger, what, 'debug');
     this.#timers.push(
       clock.every(checkpointMs, () => inBackground(this.checkpoint(), 'save the checkpoints')),
-      clock.every(diskCheckMs, () => this.monitor.check()),
+      clock.every(diskCheckMs, () => {
+        this.monitor.check();
+        this.#removals.checkSize();
+      }),
       clock.every(diskCheckMs, () => this.#host.readAhead.expire()),
       clock.every(tailExpiryMs, () => this.#host.cache.expire()),
       clock.every(idleCheckMs, () => inBackground(this.#idleSaving.run(), 'save idle logs')),
@@ -532,13 +542,14 @@ export class LogDirectory {
     const { clock } = this.#host;
     this.#timers.push(
       clock.every(retentionCheckMs, () => void this.applyRetention()),
-      clock.every(retentionCheckWhileFullMs, () => void (this.monitor.isFull && this.applyRetention())),
+      clock.every(spaceCheckMs, () => void this.retention.check()),
     );
+    this.retention.start();
   }
 
   /** Applies retention now; see {@link DirectoryRetention.applyToAll}. */
   applyRetention(): Promise<void> {
-    return this.#retention.applyToAll();
+    return this.retention.applyToAll();
   }
 
   /**
@@ -795,13 +806,19 @@ export class LogDirectory {
     return this.#health.runDiskOperation(() => this.monitor.trackSync(() => fsync(this.path, sync)));
   }
 
-  #removeDirectoryLater(name: string, delayMs: number): void {
+  #removeDirectoryLater(name: string, delayMs: number, bytes = 0): void {
     const failed = (error: unknown) =>
       this.#logger.warn(
         { directory: name, error: String(error) },
         'could not remove the directory of a deleted partition: will retry when the broker restarts',
       );
-    this.#removals.add({ path: `${this.path}/${name}`, delayMs: this.monitor.isFull ? 0 : delayMs, failed });
+    this.#removals.add({ path: `${this.path}/${name}`, delayMs: this.monitor.isFull ? 0 : delayMs, bytes, failed });
+  }
+
+  #maxDelayedBytes(): number {
+    const { freeBytes } = this.monitor.status;
+    const limits = [freeBytes, this.retention.totalBytes].map((bytes) => bytes ?? Number.POSITIVE_INFINITY);
+    return this.monitor.needsSpace ? 0 : delayedShare * Math.min(...limits);
   }
 
   #stopWriting(reason: KafkaError): void {
@@ -813,6 +830,7 @@ export class LogDirectory {
   #stopTimers(): void {
     for (const timer of this.#timers.splice(0)) timer.cancel();
     this.scrubber.stop();
+    this.retention.stop();
     void this.#removals.stop();
   }
 }

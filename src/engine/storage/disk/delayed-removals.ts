@@ -8,9 +8,18 @@ export interface PendingRemoval {
   /** Path of a file, or of a directory that is removed with its content. */
   readonly path: string;
   readonly delayMs: number;
+  /** The space that the removal frees. Default: 0. */
+  readonly bytes?: number;
   /** Called right before the removal. The file stays if this returns false. */
   readonly isWanted?: () => boolean;
   readonly failed: (error: unknown) => void;
+}
+
+export interface DelayedRemovalsOptions {
+  readonly disk: Pick<Disk, 'removeInBackground'>;
+  readonly clock: Clock;
+  /** How much space the waiting files may take. Above it, all delays end. Default: no limit. */
+  readonly maxBytes?: () => number;
 }
 
 interface ScheduledRemoval extends PendingRemoval {
@@ -27,11 +36,14 @@ export class DelayedRemovals {
   readonly #clock: Clock;
   /** Removals that wait for the end of their delay, the earliest first. */
   #waiting: ScheduledRemoval[] = [];
+  readonly #maxBytes: () => number;
+  #waitingBytes = 0;
   #timer: Timer | undefined;
   #running: Promise<void> | undefined;
   #stopped = false;
 
-  constructor({ disk, clock }: { disk: Pick<Disk, 'removeInBackground'>; clock: Clock }) {
+  constructor({ disk, clock, maxBytes = () => Number.POSITIVE_INFINITY }: DelayedRemovalsOptions) {
+    this.#maxBytes = maxBytes;
     this.#disk = disk;
     this.#clock = clock;
   }
@@ -41,13 +53,21 @@ export class DelayedRemovals {
     const dueAt = this.#clock.monotonic() + removal.delayMs;
     const index = firstIndexWhere(this.#waiting.length, (at) => this.#waiting[at]!.dueAt > dueAt);
     this.#waiting.splice(index, 0, { ...removal, dueAt });
+    this.#waitingBytes += removal.bytes ?? 0;
     if (index === 0 && this.#running === undefined) this.#wait();
+    this.checkSize();
+  }
+
+  /** Ends all delays if the waiting files take too much space. */
+  checkSize(): void {
+    if (this.#waitingBytes > 0 && this.#waitingBytes > this.#maxBytes()) this.removeNow();
   }
 
   /** Ends the delay of all waiting removals. */
   removeNow(): void {
     const dueAt = this.#clock.monotonic();
-    this.#waiting = this.#waiting.map((removal) => ({ ...removal, dueAt }));
+    this.#waiting = this.#waiting.map((removal) => ({ ...removal, dueAt, bytes: 0 }));
+    this.#waitingBytes = 0;
     if (this.#running === undefined) this.#wait();
   }
 
@@ -75,13 +95,14 @@ export class DelayedRemovals {
     const now = this.#clock.monotonic();
     while (this.#waiting.length > 0 && this.#waiting[0]!.dueAt <= now) {
       const removal = this.#waiting.shift()!;
-      const { path, isWanted, failed } = removal;
+      const { path, bytes = 0, isWanted, failed } = removal;
+      this.#waitingBytes -= bytes;
       if (isWanted?.() === false) continue;
       try {
         await this.#disk.removeInBackground(path);
       } catch (error) {
         // Retry later if the file is busy. A backup program may keep a file open for hours.
-        if (error instanceof DiskError && error.isBusy) this.add({ ...removal, delayMs: busyFileDelayMs });
+        if (error instanceof DiskError && error.isBusy) this.add({ ...removal, bytes: 0, delayMs: busyFileDelayMs });
         else failed(error);
       }
     }

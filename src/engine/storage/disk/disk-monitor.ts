@@ -88,6 +88,16 @@ export class DiskMonitor {
     return this.#space.isFull;
   }
 
+  /** Whether the disk is full or almost full. */
+  get needsSpace(): boolean {
+    return !this.hasAmpleSpace;
+  }
+
+  /** Size of the volume in bytes; undefined if the operating system does not report it. */
+  get totalBytes(): number | undefined {
+    return this.#space.totalBytes;
+  }
+
   /** Whether the volume has so much free space that it will not be full soon. */
   get hasAmpleSpace(): boolean {
     return this.#space.level === 'ample';

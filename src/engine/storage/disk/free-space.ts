@@ -135,14 +135,11 @@ export class FreeSpace {
    * @returns false if the append must be rejected
    */
   allocate(bytes: number, now: number): boolean {
-    if (this.isFull) this.readFromSystem(now);
+    // Measure before a refusal, because retention may have freed space since the last measurement.
+    if (this.isFull || !this.#fits(bytes)) this.readFromSystem(now);
+    if (!this.isFull && !this.#fits(bytes)) this.#level = 'reserved';
     if (this.isFull) return false;
-    if (this.#freeBytes === undefined) return true;
-    if (this.#freeBytes - this.#promisedBytes - bytes < this.#reservedBytes()) {
-      this.#level = 'reserved';
-      return false;
-    }
-    this.#freeBytes -= bytes;
+    if (this.#freeBytes !== undefined) this.#freeBytes -= bytes;
     return true;
   }
 
@@ -154,6 +151,10 @@ export class FreeSpace {
     const expectedBytes = measure() + ballast.bytes;
     this.#level = ballast.remove() ? 'reserved' : 'exhausted';
     this.#lastWriteFailure = { at: now, freeBytes: Math.max(expectedBytes, measure()), level: this.#level };
+  }
+
+  #fits(bytes: number): boolean {
+    return this.#freeBytes === undefined || this.#freeBytes - this.#promisedBytes - bytes >= this.#reservedBytes();
   }
 
   #reservedBytes(): number {

@@ -22,6 +22,16 @@ export interface LogCheckpoints {
   readonly purgedTombstones: Checkpoint;
 }
 
+/** What a log needs to know about the size limits of its data directory. */
+export interface SizeLimits {
+  /** log.retention.total.size in bytes; undefined if there is no limit. */
+  readonly totalBytes: number | undefined;
+  /** The number of logs that are in use. */
+  readonly logCount: number;
+  /** Applies the size limits of all logs soon. */
+  requestCheck(): void;
+}
+
 /** The objects that all logs of a data directory share. */
 export interface LogHost extends SegmentsHost {
   /** Path of the data directory. */
@@ -29,6 +39,7 @@ export interface LogHost extends SegmentsHost {
   readonly logger: Logger;
   /** Clock for retention.ms. If the wall clock jumps ahead, this clock does not jump. */
   readonly retentionClock: RetentionClock;
+  readonly sizeLimits: SizeLimits;
   readonly flusher: Flusher;
   readonly cache: TailCache;
   readonly readAhead: ReadAhead;

@@ -99,6 +99,11 @@ export interface ReplicaLog extends Log {
   tiering: 'off' | 'starting' | 'on';
   /** Leader epoch of the last deleted record, which came directly before the first segment; -1 if unknown. */
   readonly epochBeforeStart: number;
+  /**
+   * Defined if log.retention.total.size has deleted the records directly before the log start offset, since the broker started. Undefined
+   * for a tiered log, because its records stay readable. The timestamp is that of the first batch, in milliseconds since 1970, or -1.
+   */
+  readonly shortening: { readonly startOffset: bigint; readonly oldestTimestamp: bigint } | undefined;
   readonly segments: Pick<Segments, 'size' | 'sizeFrom' | 'active' | 'count' | 'localLogStartOffset' | 'readStartSnapshot'>;
   /** The idempotent and transactional producers. */
   readonly producers: Pick<ProducerStates, 'get' | 'all' | 'duplicateOf' | 'hasOpenTransaction'>;

@@ -24,7 +24,16 @@ import { assertContiguousOffsets, checkBatchSize, splitBatches, splitFetchedBatc
 import type { AppendInfo, AppendOptions, ReplicaLog, UploadedOffsets } from './log.ts';
 import { LogCompaction, type SavedCompaction } from './log-compaction.ts';
 import type { LogHost } from './log-host.ts';
-import { describeExpiredSegments, findExpiredSegments, retentionOf } from './retention.ts';
+import {
+  describeExpiredSegments,
+  findExpiredSegments,
+  formatTimestamp,
+  type Retention,
+  retentionOf,
+  totalSizeConfig,
+  withCap,
+} from './retention.ts';
+import { chooseSegmentBytes, minSegmentBytes } from './segment-size.ts';
 
 export interface PartitionLogOptions {
   readonly host: LogHost;
@@ -49,6 +58,9 @@ interface LogParts {
   readonly flusher: LogFlusher;
   readonly compaction: LogCompaction;
 }
+
+/** A log reports deletions because of a size limit at most this often. A fast producer causes many in each second. */
+const sizeReportMs = 60_000;
 
 const nothingUploaded: UploadedOffsets = { endOffset: 0n, stableOffset: 0n };
 
@@ -86,6 +98,10 @@ export class PartitionLog implements ReplicaLog {
   #onRecordsRemoved: (() => void) | undefined;
   /** Log start offsets that are only guesses: recovery, on this broker or on a leader, took them from the first segment that it found. */
   #guessedStarts: readonly bigint[] | undefined;
+  /** The log start offset that log.retention.total.size has last caused. */
+  #cappedStart: bigint | undefined;
+  /** The last log message about retention: its setting, and its monotonic time. */
+  #lastReport: { readonly reason: string; readonly at: number } | undefined;
 
   /** @param recovered undefined for a new log */
   constructor(options: PartitionLogOptions, recovered?: RecoveredLog & SavedCompaction) {
@@ -200,6 +216,44 @@ export class PartitionLog implements ReplicaLog {
 
   get lastEpoch(): number | undefined {
     return this.epochs.latestEpoch;
+  }
+
+  /** The size at which the active segment is rolled: segment.bytes, or less if retention needs that. */
+  get maxSegmentBytes(): number {
+    const { config } = this;
+    if (this.strict) return config.segmentBytes;
+    const { totalBytes, logCount } = this.#host.sizeLimits;
+    const { retentionBytes } = this.#retention;
+    const ownLimit = retentionBytes >= 0 && config.cleanupPolicy.includes('delete') ? retentionBytes : Number.POSITIVE_INFINITY;
+    // The cap is unknown until the total limit is reached. It is at least the log's equal share, or follows the log's size.
+    const cap = totalBytes !== undefined && this.isShortenable ? Math.max(totalBytes / logCount, this.segments.size) : ownLimit;
+    return chooseSegmentBytes(config, { expectedBytes: Math.min(ownLimit, cap), diskBytes: this.#host.monitor.totalBytes, logCount });
+  }
+
+  /** Whether log.retention.total.size may delete records of this log. */
+  get isShortenable(): boolean {
+    const { cleanupPolicy, retentionMs } = this.#config;
+    return !this.#usesReserve && cleanupPolicy.includes('delete') && retentionMs >= 0;
+  }
+
+  /** Bytes of the segments, without those whose deletion has begun. */
+  get retainedBytes(): number {
+    return this.segments.sizeOfSegmentsFrom(this.logStartOffset);
+  }
+
+  /** The part of {@link retainedBytes} that log.retention.total.size may not delete now. */
+  get keptBytes(): number {
+    return this.isShortenable ? this.segments.sizeOfSegmentsFrom(maxOffset(this.#deletableEnd, this.logStartOffset)) : this.retainedBytes;
+  }
+
+  get shortening(): ReplicaLog['shortening'] {
+    const startOffset = this.#cappedStart;
+    if (startOffset !== this.logStartOffset || this.tiering === 'on') return undefined;
+    return { startOffset, oldestTimestamp: this.#firstTimestampAt(startOffset) };
+  }
+
+  get #retention(): Retention {
+    return retentionOf(this.#config, this.tiering === 'on');
   }
 
   get #isClosed(): boolean {
@@ -332,14 +386,16 @@ export class PartitionLog implements ReplicaLog {
   }
 
   async incrementLogStartOffset(offset: bigint): Promise<void> {
-    const { flusher } = this.#usableParts();
+    const { flusher, segments } = this.#usableParts();
     if (offset > this.#highWatermark) {
       const message = `the log start offset of ${this.name} cannot be ${offset}, because the high watermark is ${this.#highWatermark}`;
       throw new KafkaError('OFFSET_OUT_OF_RANGE', message);
     }
     const syncDividedBatch = () => (flusher.durability.mayStartAt(offset) ? undefined : flusher.syncFiles());
     try {
-      await syncDividedBatch();
+      if (this.#isEmptiedAt(offset)) this.roll();
+      // Recovery cannot rebuild the producer snapshot of the first segment, so it must be on disk before the earlier segments are deleted.
+      await (!this.strict && (segments.firstUnsyncedOffset ?? offset) < offset ? flusher.syncFiles() : syncDividedBatch());
     } catch (error) {
       if (!(error instanceof NoSpaceError)) throw error;
       // The disk is too full to write the newest records to the log file. Delete earlier records first to free some space, then retry.
@@ -347,11 +403,14 @@ export class PartitionLog implements ReplicaLog {
       await syncDividedBatch();
     }
     await this.#raiseLogStart(offset);
+    await this.#freeEmptiedSegment();
   }
 
   updateConfig(config: LogConfig): void {
     const hasStoppedFlushing = config.flush === 'os' && this.#config.flush !== 'os';
+    const hasNewLimits = config !== this.#config && !this.#used;
     this.#config = config;
+    if (hasNewLimits) this.#host.sizeLimits.requestCheck();
     if (this.#used && !isCompacted(config)) return;
     const { segments, flusher, compaction } = this.#ownParts();
     segments.config = config;
@@ -436,38 +495,38 @@ export class PartitionLog implements ReplicaLog {
    * Deletes the segments that exceed retention.ms or retention.bytes and are completely below the high watermark. Expires idle producers.
    * Segments that are not in the bucket yet are deleted only if the disk is almost full. In a tiered log, such segments are never deleted.
    * @param now wall-clock time in milliseconds since 1970
+   * @param capBytes the size limit that log.retention.total.size gives this log
    * @returns the number of deleted segments
    */
-  async applyRetention(now: number): Promise<number> {
+  async applyRetention(now: number, capBytes?: number): Promise<number> {
     if (this.failure || this.#used) return 0;
     const { segments, producers, config } = this;
     producers.expire(now, config.producerIdExpirationMs);
     if (this.logEndOffset > 0n) this.#host.firstBatches.forget(this);
-    const { monitor, logger } = this.#host;
-    const uploadedOffset = minOffset(this.#highWatermark, this.uploaded?.endOffset ?? this.#highWatermark);
-    const needsSpace = monitor.isFull || monitor.state === 'low';
-    const retention = retentionOf(config, this.tiering === 'on');
-    // Keep a damaged range that may contain a transaction marker, unless disk space is needed. If the range were deleted before its repair,
-    // the transaction would stay open forever.
-    const undecided = needsSpace
-      ? undefined
-      : segments.damagedRanges.find(({ startOffset, undecidedFrom = startOffset }) => undecidedFrom < startOffset);
-    const upTo = minOffset(this.#findDeletableEnd(uploadedOffset, needsSpace), undecided?.startOffset ?? this.logEndOffset);
-    const expired = findExpiredSegments(segments, retention, { now, upTo });
+    assert(capBytes === undefined || this.isShortenable, `${totalSizeConfig} must not shorten a protected log`);
+    const retention = withCap(this.#retention, capBytes);
+    const expired = findExpiredSegments(segments, retention, { now, upTo: this.#deletableEnd });
     // The active segment can be deleted only after a roll, which needs some space.
     if (expired.length === segments.count) await ignoreFullDisk((async () => this.roll(now))());
     const deleted = expired.filter((segment) => segment !== segments.active);
     const newStart = segments.list[segments.list.indexOf(deleted.at(-1)!) + 1]!.baseOffset;
     if (deleted.length === 0 || newStart <= this.logStartOffset) {
       segments.deleteUnusedSegments();
+      await this.#freeEmptiedSegment();
     } else {
-      const { details, message } = describeExpiredSegments(deleted, retention, now);
-      const fields = { partition: this.name, ...details, from: String(this.logStartOffset), to: String(newStart) };
-      if (newStart <= uploadedOffset) logger.info(fields, message);
-      else logger.warn(fields, `${message}, although they are not in the bucket yet, because the disk is almost full`);
+      const { details, reason } = describeExpiredSegments(deleted, retention, now);
+      if (reason === totalSizeConfig) this.#cappedStart = newStart;
+      this.#reportDeletion(reason, details, newStart);
       await ignoreFullDisk(this.incrementLogStartOffset(newStart));
     }
     return deleted.length;
+  }
+
+  /** Whether {@link applyRetention} would delete a segment because of a size limit. */
+  exceedsSizeLimit(capBytes: number | undefined): boolean {
+    const retention = withCap(this.#retention, capBytes);
+    if (retention.retentionBytes < 0 || this.failure) return false;
+    return findExpiredSegments(this.segments, { ...retention, retentionMs: -1 }, { now: 0, upTo: this.#deletableEnd }).length > 0;
   }
 
   /** Rolls the active segment if it is older than segment.ms, even if no more records are appended. @returns whether it was rolled */
@@ -545,11 +604,67 @@ export class PartitionLog implements ReplicaLog {
     this.#parts.flusher.deleted();
   }
 
-  #findDeletableEnd(uploadedOffset: bigint, needsSpace: boolean): bigint {
+  /** The committed records below this offset are in the bucket, if there is one. */
+  get #backedUpEnd(): bigint {
+    return minOffset(this.#highWatermark, this.uploaded?.endOffset ?? this.#highWatermark);
+  }
+
+  /** Retention may delete the records below this offset. */
+  get #deletableEnd(): bigint {
+    const { needsSpace } = this.#host.monitor;
+    // Keep a damaged range that may contain a transaction marker, unless disk space is needed. If the range were deleted before its repair,
+    // the transaction would stay open forever.
+    const undecided = needsSpace
+      ? undefined
+      : this.segments.damagedRanges.find(({ startOffset, undecidedFrom = startOffset }) => undecidedFrom < startOffset);
+    return minOffset(this.#findDeletableEnd(needsSpace), undecided?.startOffset ?? this.logEndOffset);
+  }
+
+  #findDeletableEnd(needsSpace: boolean): bigint {
     // Delete local records only below the last stable offset. Readers of the bucket must be able to find the end of each transaction there.
     if (this.tiering === 'on') return minOffset(this.uploaded?.provenOffset ?? 0n, this.lastStableOffset);
     if (needsSpace) return this.#highWatermark;
-    return this.tiering === 'starting' && this.uploaded !== undefined ? 0n : uploadedOffset;
+    return this.tiering === 'starting' && this.uploaded !== undefined ? 0n : this.#backedUpEnd;
+  }
+
+  /** Timestamp of the first batch of the segment that starts at this offset; -1 if there is none. */
+  #firstTimestampAt(baseOffset: bigint): bigint {
+    return this.segments.view(baseOffset).segments[0]!.firstTimestamp ?? -1n;
+  }
+
+  #reportDeletion(reason: string, details: object, newStart: bigint): void {
+    const { logger, clock } = this.#host;
+    const oldest = this.#firstTimestampAt(newStart);
+    const oldestRecord = reason === totalSizeConfig && oldest >= 0n && { oldestRecord: formatTimestamp(Number(oldest)) };
+    const fields = { partition: this.name, ...details, ...oldestRecord, from: String(this.logStartOffset), to: String(newStart) };
+    const message = `deleting segments that exceed ${reason}`;
+    const at = clock.monotonic();
+    if (newStart > this.#backedUpEnd) {
+      logger.warn(fields, `${message}, although they are not in the bucket yet, because the disk is almost full`);
+    } else if (!reason.endsWith('.ms') && reason === this.#lastReport?.reason && at < this.#lastReport.at + sizeReportMs) {
+      logger.debug(fields, message);
+    } else {
+      this.#lastReport = { reason, at };
+      logger.info(fields, message);
+    }
+  }
+
+  /** Whether the active segment would take space without any readable record, if the log started at this offset. */
+  #isEmptiedAt(offset: bigint): boolean {
+    return !this.strict && offset === this.logEndOffset && this.segments.active.size > 0;
+  }
+
+  /** Deletes an active segment without readable records. It remains if the disk was too full for a roll when the log was emptied. */
+  async #freeEmptiedSegment(): Promise<void> {
+    if (this.#state !== 'open' || this.failure || !this.#isEmptiedAt(this.logStartOffset)) return;
+    await ignoreFullDisk((async () => this.roll())().then(() => this.syncFiles()));
+    this.segments.deleteUnusedSegments();
+  }
+
+  /** Whether the active segment has room for this number of bytes. */
+  #hasRoomFor(bytes: number): boolean {
+    const size = this.segments.active.size + bytes;
+    return size <= (size <= minSegmentBytes ? this.#config.segmentBytes : this.maxSegmentBytes);
   }
 
   #createParts(recovered?: RecoveredLog & SavedCompaction): LogParts {
@@ -621,14 +736,14 @@ export class PartitionLog implements ReplicaLog {
 
   /** Appends batches to the log. Each write contains as many batches as fit into the active segment. */
   #writeAll(records: Buffer, batches: readonly RecordBatch[]): void {
-    const { segments, tail } = this.#parts;
+    const { tail } = this.#parts;
     const now = this.#host.clock.now();
     for (let next = 0; next < batches.length; ) {
       const first = next;
       const { position: start, baseOffset } = batches[first]!;
       let bytes = 0;
       const fits = ({ sizeInBytes, lastOffset }: RecordBatch) =>
-        segments.active.size + bytes + sizeInBytes <= this.#config.segmentBytes && lastOffset - baseOffset <= maxRelativeOffset;
+        this.#hasRoomFor(bytes + sizeInBytes) && lastOffset - baseOffset <= maxRelativeOffset;
       do bytes += batches[next++]!.sizeInBytes;
       while (next < batches.length && fits(batches[next]!));
       const written = batches.slice(first, next);
@@ -644,7 +759,7 @@ export class PartitionLog implements ReplicaLog {
     const { hasFiles } = segments;
     let offset = segments.logEndOffset;
     try {
-      const baseOffset = segments.baseOffsetOfNextSegment(batches, staged.length, now);
+      const baseOffset = segments.baseOffsetOfNextSegment(batches, this.#hasRoomFor(staged.length), now);
       if (baseOffset !== undefined) this.#roll(baseOffset, now);
       segments.append(staged, batches, flusher.durability.mayDeferWrites ? tail.stagedMemory : undefined);
     } catch (error) {
@@ -677,6 +792,7 @@ export class PartitionLog implements ReplicaLog {
   #roll(baseOffset: bigint, now: number): void {
     this.segments.roll(baseOffset, now, () => encodeProducerSnapshot(this.producers.snapshot()));
     this.#syncInBackground();
+    this.#host.sizeLimits.requestCheck();
   }
 
   /**

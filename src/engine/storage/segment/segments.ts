@@ -204,7 +204,14 @@ export class Segments {
 
   /** Total size of all segments in bytes. */
   get size(): number {
-    return this.#list.reduce((bytes, segment) => bytes + segment.size, 0);
+    return sizeOf(this.#list);
+  }
+
+  /** Size in bytes of the segment that contains an offset, and of all later ones. */
+  sizeOfSegmentsFrom(offset: bigint): number {
+    if (offset >= this.#logEndOffset) return 0;
+    const index = this.#indexOf(offset);
+    return sizeOf(index === 0 ? this.#list : this.#list.slice(index));
   }
 
   /** The known damage of all segments, in ascending order. */
@@ -343,12 +350,13 @@ export class Segments {
    * Checks whether the next batches need a new segment, because the active segment is full, too old, or cannot index their offsets. A new
    * segment normally starts at the log end offset, so that recovery can detect lost records. It starts at the first batch only if the
    * offset gap is too large for an index entry.
+   * @param fits whether the active segment has room for the bytes of the batches
    * @returns the base offset for {@link roll}; undefined if the batches fit into the active segment
    */
-  baseOffsetOfNextSegment(batches: readonly RecordBatch[], bytes: number, now: number): bigint | undefined {
-    const { active, config } = this;
+  baseOffsetOfNextSegment(batches: readonly RecordBatch[], fits: boolean, now: number): bigint | undefined {
+    const { active } = this;
     const { lastOffset } = batches[batches.length - 1]!;
-    const isFull = active.closed || active.hasFullIndex || active.size + bytes > config.segmentBytes;
+    const isFull = active.closed || active.hasFullIndex || !fits;
     let maxTimestamp = -1n;
     for (const batch of batches) if (batch.maxTimestamp > maxTimestamp) maxTimestamp = batch.maxTimestamp;
     if (active.canIndex(lastOffset) && (active.size === 0 || !(isFull || this.isActiveExpired(maxTimestamp, now)))) return undefined;
@@ -784,18 +792,23 @@ export class Segments {
     this.#list = this.#list.slice(count);
     this.#run(() => {
       const paths = deleted.flatMap((segment) => this.#removeSegment(segment, deletedSuffix));
-      this.#removeLater([...paths, ...this.#snapshots.markAsDeleted((snapshotOffset) => snapshotOffset < this.#list[0]!.baseOffset)]);
+      this.#removeLater(
+        [...paths, ...this.#snapshots.markAsDeleted((snapshotOffset) => snapshotOffset < this.#list[0]!.baseOffset)],
+        deleted,
+      );
     });
     return true;
   }
 
-  /** Removes files after file.delete.delay.ms, or immediately on a full disk. */
-  #removeLater(paths: readonly string[]): void {
+  /** Removes files after file.delete.delay.ms, or immediately on a full disk. @param segments the segments that these files held */
+  #removeLater(paths: readonly string[], segments: readonly Segment[]): void {
     const { disk, health, monitor, removals } = this.#host;
     const failed = (error: unknown) => void health.handleDiskError(error, this.#directory);
-    for (const path of paths) {
+    for (const [index, path] of paths.entries()) {
+      // Count the bytes with the last file. If they end the delay, this then applies to all files.
+      const bytes = index === paths.length - 1 ? sizeOf(segments) : 0;
       if (monitor.isFull) disk.remove(path);
-      else removals.add({ path, delayMs: this.config.fileDeleteDelayMs, isWanted: () => !this.#isClosed, failed });
+      else removals.add({ path, bytes, delayMs: this.config.fileDeleteDelayMs, isWanted: () => !this.#isClosed, failed });
     }
   }
 
@@ -811,7 +824,7 @@ export class Segments {
     if (this.#isClosed) return;
     this.#runOrGoOffline(() => copy.changeSuffix(''));
     await this.#syncDirectory();
-    if (!this.#isClosed) this.#run(() => this.#removeLater(paths));
+    if (!this.#isClosed) this.#run(() => this.#removeLater(paths, originals));
   }
 
   /**
@@ -902,6 +915,10 @@ export class Segments {
   #run<Result>(act: () => Result): Result {
     return this.#host.health.runNow(this.#directory, act);
   }
+}
+
+function sizeOf(segments: readonly Segment[]): number {
+  return segments.reduce((bytes, segment) => bytes + segment.size, 0);
 }
 
 export function closedLogError(name: string): KafkaError {
