@@ -67,7 +67,7 @@ export { checkCodeCache } from './node/optimizations/code-directory.ts';
 export { collectNearLimit } from './node/optimizations/collect-near-limit.ts';
 export { checkDirectSockets } from './node/optimizations/direct-socket.ts';
 export { earlyFreeing, freeMemory } from './node/optimizations/free-memory.ts';
-export { v8Flags } from './node/optimizations/heap-flags.ts';
+export { collectDeadBuffers, v8Flags } from './node/optimizations/heap-flags.ts';
 export { checkKoffi } from './node/optimizations/libc.ts';
 export { limitHeapGrowth } from './node/optimizations/limit-heap-growth.ts';
 export type { Obstacle } from './node/optimizations/optimization.ts';

@@ -40,6 +40,8 @@ export interface ReadOptions {
 export interface FileReadOptions extends ReadOptions {
   /** Whether the connection can send a part of a file in place of a buffer. */
   readonly acceptsFileRange?: boolean;
+  /** Whether the next records of a sequential reader are prefetched from the disk. Default: true. */
+  readonly readsAhead?: boolean;
 }
 
 /**
@@ -48,7 +50,7 @@ export interface FileReadOptions extends ReadOptions {
  * @throws KafkaError OFFSET_OUT_OF_RANGE below the log start offset or above the log end offset; KAFKA_STORAGE_ERROR
  */
 export function readLog<Options extends FileReadOptions>(log: ReplicaLog, options: Options): MaybePromise<ReadResult<RecordsFor<Options>>> {
-  const { fetchOffset, maxBytes, minBytes = 1, atLeastOne, isolationLevel, acceptsFileRange = false } = options;
+  const { fetchOffset, maxBytes, minBytes = 1, atLeastOne, isolationLevel, acceptsFileRange = false, readsAhead = true } = options;
   const { highWatermark, lastStableOffset } = log;
   const isReadCommitted = isolationLevel === 'read_committed';
   const upTo = readableUpTo(log, isolationLevel);
@@ -63,6 +65,7 @@ export function readLog<Options extends FileReadOptions>(log: ReplicaLog, option
     atLeastOne,
     fillsMaxBytes,
     acceptsFileRange,
+    readsAhead,
     listsAbortedTransactions: isReadCommitted,
   };
   return andThen(log.read(request), ({ records, isLimited, abortedTransactions: aborted }) => {

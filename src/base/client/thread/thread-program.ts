@@ -3,7 +3,7 @@
  */
 import { getPriority, setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
-import { collectGarbage } from '#platform/node/optimizations/heap-flags.ts';
+import { collectDeadBuffers, collectGarbage } from '#platform/node/optimizations/heap-flags.ts';
 import { KafkaError } from '#protocol/records/index.ts';
 import { PayloadError, PayloadLimitError } from '#schemas/model/errors.ts';
 import { runPayloadTask } from '../schemas/payload-tasks.ts';
@@ -36,6 +36,7 @@ parentPort!.on('message', async ({ kind, task }: ThreadMessage) => {
   const { user, system } = process.threadCpuUsage(before);
   parentPort!.postMessage({ ...outcome, busyMs: (user + system) / 1000 });
   if (kind === 'search' && 'bytes' in outcome && outcome.bytes > task.maxBytes * maxGarbageShare) collectGarbage();
+  else collectDeadBuffers();
 });
 
 async function search(task: BatchSearch): Promise<ThreadTasks['search']['outcome']> {

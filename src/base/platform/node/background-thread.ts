@@ -5,6 +5,9 @@ import { clearTimeout, setTimeout } from './optimizations/real-timers.ts';
 /** Time after which an idle thread exits. The shorter time applies if memory is limited, because a thread takes about 30 MB. */
 const idleMs = { usual: 30_000, withLimit: 2_000 };
 
+/** Size of a thread's young generation, unless its heap is limited. V8's default lets a search keep 128 MiB of garbage there. */
+const youngMegabytes = 24;
+
 let maxHeapMegabytes: number | undefined;
 
 /**
@@ -75,7 +78,9 @@ export class BackgroundThread<Task, Result> {
     // at startup.
     if (maxHeapMegabytes !== undefined) for (const flag of ['max-old-space-size', 'max-semi-space-size'] as const) setV8Flag(flag, 0);
     const resourceLimits =
-      maxHeapMegabytes === undefined ? {} : { maxOldGenerationSizeMb: maxHeapMegabytes, maxYoungGenerationSizeMb: maxHeapMegabytes / 8 };
+      maxHeapMegabytes === undefined
+        ? { maxYoungGenerationSizeMb: youngMegabytes }
+        : { maxOldGenerationSizeMb: maxHeapMegabytes, maxYoungGenerationSizeMb: maxHeapMegabytes / 8 };
     // Do not inherit the Node options of this process, because they may preload other modules, such as a test runner. Pass `process.env`
     // explicitly, because Jest gives each test file its own copy of the environment.
     const worker = new Worker(this.#program, { eval: typeof this.#program === 'string', execArgv: [], env: process.env, resourceLimits });

@@ -39,6 +39,8 @@ export interface ReadRequest {
   readonly fillsMaxBytes?: boolean;
   /** Whether the reader can send a part of a file in place of a buffer. */
   readonly acceptsFileRange?: boolean;
+  /** Whether the next records of a sequential reader are prefetched. Default: true. */
+  readonly readsAhead?: boolean;
   readonly listsAbortedTransactions?: boolean;
 }
 
@@ -253,7 +255,7 @@ export class LogReader implements FileBatchesOwner {
     const { segments, tail, readAhead } = this.#options;
     const view = segments.view(wanted.fetchOffset);
     const bytes = (await readAhead.take(this, wanted)) ?? (await this.#readFirstSegment(view, wanted));
-    const next = readAhead.predict(wanted, bytes);
+    const next = request.readsAhead === false ? undefined : readAhead.predict(wanted, bytes);
     if (next === undefined || next.fetchOffset >= (tail.firstOffset ?? segments.logEndOffset)) return bytes;
     if (this.#findFileBatches({ ...request, ...next }) !== undefined) return bytes;
     const nextView = segments.view(next.fetchOffset);

@@ -42,6 +42,16 @@ test('the next records of a sequential reader are read before it requests them',
   expect(await next).toEqual([3, 4, 5]);
 });
 
+test('a reader that wants no read-ahead causes no read besides its own', async () => {
+  const { log, countReads } = await coldLog();
+  await log.read({ fetchOffset: 0n, upTo: log.logEndOffset, maxBytes, readsAhead: false });
+  const before = countReads();
+
+  await waitForDisk();
+
+  expect(countReads()).toBe(before);
+});
+
 test('a read returns no records above its offset limit, even if the read-ahead has loaded them', async () => {
   const { log } = await coldLog();
   await offsetsOf(log, 0n);

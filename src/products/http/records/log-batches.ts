@@ -12,7 +12,7 @@ import {
   selectOldest,
   type TurnSettings,
 } from '#client';
-import type { Timer } from '#platform';
+import { collectDeadBuffers, type Timer } from '#platform';
 import type { MemoryAccount } from '#transport';
 import { Heap } from '#util';
 import { memoryUsedUpError } from '../request/body-memory.ts';
@@ -122,6 +122,7 @@ export class LogBatches {
     const { cluster, memory, search, mergesFewPartitions } = this.#options;
     const served: ReadPosition[] = [];
     const gaps: PositionedGap[] = [];
+    collectDeadBuffers();
     const prefetched = await this.#ahead.take(positions);
     const reservedBytes = Math.max(this.#settings.maxBytes, prefetched === undefined ? this.#neededBytes : 0);
     if (prefetched === undefined && !(await this.#reserve(reservedBytes))) {

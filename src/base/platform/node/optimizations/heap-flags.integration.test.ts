@@ -23,3 +23,22 @@ test.each([
 
   expect(JSON.parse(printed)).toMatchObject({ globals, hasSameFlags: true, ...(!globals.includes('sweep') && { isCollected: true }) });
 });
+
+test('collectDeadBuffers keeps the dead buffers of work that creates few objects below 64 MiB', () => {
+  const program = `
+    import { collectDeadBuffers } from '${new URL('heap-flags.ts', import.meta.url).href}';
+    let peak = 0;
+    for (let count = 0; count < 500; count++) {
+      Buffer.allocUnsafeSlow(1024 * 1024);
+      collectDeadBuffers();
+      peak = Math.max(peak, process.memoryUsage().arrayBuffers);
+    }
+    console.log(peak);
+  `;
+  // A broker sets the last flag too. The first one makes the result independent of the speed of V8's background threads.
+  const flags = ['--no-concurrent-array-buffer-sweeping', '--min-semi-space-size=64', '--external-memory-accounted-in-global-limit'];
+
+  const printed = execFileSync(process.execPath, [...flags, '--input-type=module', '--eval', program], { encoding: 'utf8' });
+
+  expect(Number(printed)).toBeLessThan(64 * 1024 * 1024);
+});

@@ -83,6 +83,24 @@ export function collectGarbage(kind: 'minor' | 'major' = 'major'): void {
   else collect?.();
 }
 
+/** Growth of this thread's buffers at which {@link collectDeadBuffers} collects garbage. */
+const maxBufferGrowthBytes = 24 * 1024 * 1024;
+/** The lowest size of this thread's buffers since the last collection by {@link collectDeadBuffers}. */
+let lowestBufferBytes = Number.POSITIVE_INFINITY;
+
+/**
+ * Runs a minor collection if this thread's buffers have grown by 24 MiB. Call it regularly in work that drops large buffers but creates few
+ * objects, such as a search. V8 rarely collects garbage during such work, and would keep more than 100 MiB of dead buffers in each thread.
+ */
+export function collectDeadBuffers(): void {
+  if (!v8Flags.isActive) return;
+  const bytes = getHeapStatistics().external_memory;
+  lowestBufferBytes = Math.min(lowestBufferBytes, bytes);
+  if (bytes < lowestBufferBytes + maxBufferGrowthBytes) return;
+  collectGarbage('minor');
+  lowestBufferBytes = getHeapStatistics().external_memory;
+}
+
 /**
  * Gets V8's `gc` function by turning on the flag `expose-gc` for a moment. V8 gives `gc` to each context that is created while the flag is
  * on. The function still works after the flag is turned off.

@@ -72,8 +72,11 @@ export abstract class FetchReader {
 
   protected readOptionsOf(fetchOffset: bigint, isolationLevel: ReadOptions['isolationLevel'], limits: ReadLimits) {
     const { minBytes, maxBytes, atLeastOne } = limits;
-    const acceptsFileRange = this.context.caller.connection?.sendsFiles === true;
-    return { fetchOffset, maxBytes, minBytes, atLeastOne, isolationLevel, acceptsFileRange };
+    const { connection } = this.context.caller;
+    const acceptsFileRange = connection?.sendsFiles === true;
+    // Read ahead only for a connection. A reader in this process, such as an HTTP export, decodes other partitions before it fetches again.
+    // The prefetched buffers would reach V8's old generation meanwhile, where 200 MiB of them wait for a major collection.
+    return { fetchOffset, maxBytes, minBytes, atLeastOne, isolationLevel, acceptsFileRange, readsAhead: connection !== undefined };
   }
 
   /** Response for a partition whose read has failed. @throws AssertionError if `thrown` is an AssertionError */
