@@ -35,6 +35,22 @@ test('the syntax check accepts exactly the texts that JSON.parse accepts, and re
   );
 });
 
+test.each([
+  { what: 'deep', wrap: (json: string) => `[[[[[${json}]]]]]` },
+  { what: 'long', wrap: (json: string) => `["${'x'.repeat(20_000)}",${json}]` },
+])('the syntax check of a $what value accepts the same texts as JSON.parse', ({ wrap }) => {
+  fc.assert(
+    fc.property(damagedJson.map(wrap), (text) => {
+      expect(endOfValidValue(text, 0) === text.length).toBe(findJsonError(text) === undefined);
+    }),
+    { numRuns: 500, seed: 1 },
+  );
+});
+
+test.each(['[1,]', '[1, ]', '[,]', '[1 2]', '{"a":1,}', '{"a":1, }', '{"a":1"b":2}', '{"a"}', '[{"a":1]}'])('%s is not JSON', (text) => {
+  expect(endOfValidValue(text, 0)).toBe(notJson);
+});
+
 test.each(['{"value":1 "key":2}]', '{"value":1}]{}'])('the error in a later group names its position in the whole array: %s', (end) => {
   const text = `[{"value":"a"},\n{"value":"b"},\n${end}`;
 

@@ -26,10 +26,17 @@ const numberOrLiteral = new RegExp(literal, 'y');
 const flatElements = new RegExp(`(?:${scalarAndComma}){0,100}`, 'y');
 const flatMembers = new RegExp(`(?:"${content}"${space}:${space}${scalarAndComma}){0,100}`, 'y');
 
+/** Matches a usual object or array in one call. Each level doubles the size of the pattern. */
+const shallowContainer = new RegExp(containerPattern(4), 'y');
+/** Limits the text that `shallowContainer` gets, and so its stack space, because its repetitions are nested. */
+const maxShallowLength = 16 * 1024;
+
 /** Returns the position after the value that starts at `at`. */
 export function endOfValidValue(text: string, at: number): number {
   const first = text.charCodeAt(at);
-  return first === openBrace || first === openBracket ? endOfContainer(text, at) : endOfScalar(text, at);
+  if (first !== openBrace && first !== openBracket) return endOfScalar(text, at);
+  const length = skipMatch(shallowContainer, text.slice(at, at + maxShallowLength), 0);
+  return length > 0 ? at + length : endOfContainer(text, at);
 }
 
 /**
@@ -52,6 +59,14 @@ export function readMembers(text: string, at: number, members: { add(name: strin
 /** Parses a valid JSON string. The result may share its memory with the text that `source` was cut from. */
 export function parseString(source: string): string {
   return source.includes('\\') ? (JSON.parse(source) as string) : source.slice(1, -1);
+}
+
+/** Returns the pattern of an object or array that has at most `levels` levels. */
+function containerPattern(levels: number): string {
+  const value = `(?:"${content}"|${literal}${levels > 1 ? `|${containerPattern(levels - 1)}` : ''})`;
+  const list = (opener: string, entry: string, closer: string) =>
+    `${opener}${space}(?:${entry}${space}(?:,${space}(?!${closer})|(?=${closer})))*${closer}`;
+  return `${list('\\{', `"${content}"${space}:${space}${value}`, '\\}')}|${list('\\[', value, '\\]')}`;
 }
 
 function endOfContainer(text: string, at: number): number {
