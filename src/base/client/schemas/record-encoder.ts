@@ -109,7 +109,7 @@ export class RecordEncoder {
       if (this.#isNamedByRecord(part, given)) {
         const { id, guid, message } = given.schema!;
         const codec = yield* wait(this.#findById(guid ?? id!));
-        encoded = withPayload(encoded, part, codec, yield* encodePayload(this.#access, part, codec, given, message));
+        encoded = yield* encodePart(this.#access, encoded, part, codec, given, message);
       } else if (this.#schemas[part] !== undefined && (record.sourceOffset === undefined || this.isChosen(part)))
         encoded = yield* this.#encodeWithOwnSchema(encoded, part, given);
     }
@@ -126,18 +126,11 @@ export class RecordEncoder {
    */
   *#encodeWithOwnSchema(record: ParsedRecord, part: RecordPart, given: GivenJson): Task<ParsedRecord> {
     const { id, version, message } = this.#options[part];
-    const access = this.#access;
     // NUL bytes are valid UTF-8, but in a line of text they mean UTF-16.
     if (given.isText && (!isUtf8(record[part] as Buffer) || given.text.includes('\0')))
       throw new SchemaMismatch(part, this.#schemas[part]!, new PayloadError('', 'expected text, but found bytes that are not UTF-8'));
-    function* encodeWith(codec: Codec) {
-      return withPayload(
-        record,
-        part,
-        codec,
-        yield* encodePayload(access, part, codec, given, message ?? knownMessage(codec, given.schema)),
-      );
-    }
+    // Declare no generator function here, because V8 would create a prototype for it for each record.
+    const encodeWith = (codec: Codec) => encodePart(this.#access, record, part, codec, given, message ?? knownMessage(codec, given.schema));
     try {
       return yield* encodeWith(this.#schemas[part]!);
     } catch (error) {
@@ -206,13 +199,14 @@ function knownMessage({ schema }: Codec, name: SchemaName | undefined): string |
 }
 
 /** Encodes a key or value. Text from a terminal or a URL is first tried as JSON, and then as an unquoted string. */
-function* encodePayload(
+function* encodePart(
   { payloads }: SchemaAccess,
+  record: ParsedRecord,
   part: RecordPart,
   codec: Codec,
   { text, isText }: GivenJson,
   message: string | undefined,
-): Task<Buffer> {
+): Task<ParsedRecord> {
   const { schema } = codec;
   if (message !== undefined && !schema.recordNames.includes(message)) {
     const known = schema.recordNames.slice(0, 20).join(', ');
@@ -221,7 +215,7 @@ function* encodePayload(
   let mismatch: PayloadError | undefined;
   for (const json of isText ? [text, JSON.stringify(text)] : [text]) {
     try {
-      return yield* wait(payloads.run(codec, { action: 'encode', json, recordName: message }));
+      return withPayload(record, part, codec, yield* wait(payloads.run(codec, { action: 'encode', json, recordName: message })));
     } catch (error) {
       if (!(error instanceof PayloadError)) throw error;
       // Both attempts have failed. Report the error from encoding the text as JSON, unless the text does not look like JSON at all.
