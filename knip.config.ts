@@ -17,7 +17,7 @@ export default {
     ...[...Object.values(campaigns), ...Object.values(benchmarks)].flatMap(({ command: [file] }) => (file.endsWith('.ts') ? [file] : [])),
     'test/compatibility/golden/our-batches.ts',
     // Programs that tests and benchmarks start.
-    'benchmarks/{bare-event-server,build-bundle,embedded-process,load/bare-server,services/cluster-process}.ts',
+    'benchmarks/{bare-event-server,build-bundle,embedded-process,interfaces/bare-http-server,load/bare-server,services/cluster-process}.ts',
     'simulator/mutants/set-up-file.ts',
     'test/end-to-end/security/unauthenticated/measured-broker.ts',
     'test/campaigns/chaos/dial-through-links.ts',
