@@ -58,9 +58,14 @@ export class DelayedRemovals {
     this.checkSize();
   }
 
+  /** Whether further files of this size could wait for their delay. */
+  hasRoomFor(bytes: number): boolean {
+    return this.#waitingBytes + bytes <= this.#maxBytes();
+  }
+
   /** Ends all delays if the waiting files take too much space. */
   checkSize(): void {
-    if (this.#waitingBytes > 0 && this.#waitingBytes > this.#maxBytes()) this.removeNow();
+    if (this.#waitingBytes > 0 && !this.hasRoomFor(0)) this.removeNow();
   }
 
   /** Ends the delay of all waiting removals. */

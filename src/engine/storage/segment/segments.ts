@@ -30,6 +30,9 @@ import { maxRelativeOffset, Segment } from './segment.ts';
 import { SegmentView, StaleViewError } from './segment-view.ts';
 import { SnapshotFiles } from './snapshot-files.ts';
 
+/** Removing files of this size blocks the event loop for some milliseconds. */
+const maxImmediateRemovalBytes = 64 * 1024 * 1024;
+
 /** The objects that the segments of all logs in a data directory share. */
 export interface SegmentsHost {
   readonly disk: Disk;
@@ -800,14 +803,17 @@ export class Segments {
     return true;
   }
 
-  /** Removes files after file.delete.delay.ms, or immediately on a full disk. @param segments the segments that these files held */
+  /** Removes files after file.delete.delay.ms, or immediately if their space is needed. @param segments the segments that these files held */
   #removeLater(paths: readonly string[], segments: readonly Segment[]): void {
     const { disk, health, monitor, removals } = this.#host;
     const failed = (error: unknown) => void health.handleDiskError(error, this.#directory);
+    const totalBytes = sizeOf(segments);
+    // Removals in the background take one tick for each file. With small segments, they would fall behind a fast producer.
+    const isUrgent = monitor.isFull || (totalBytes <= maxImmediateRemovalBytes && !removals.hasRoomFor(totalBytes));
     for (const [index, path] of paths.entries()) {
       // Count the bytes with the last file. If they end the delay, this then applies to all files.
-      const bytes = index === paths.length - 1 ? sizeOf(segments) : 0;
-      if (monitor.isFull) disk.remove(path);
+      const bytes = index === paths.length - 1 ? totalBytes : 0;
+      if (isUrgent) disk.remove(path);
       else removals.add({ path, bytes, delayMs: this.config.fileDeleteDelayMs, isWanted: () => !this.#isClosed, failed });
     }
   }
