@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Clock } from '#platform';
 import { connectionOf, type MemoryAccount } from '#transport';
+import { writeChunk } from '../request/write-chunk.ts';
 import type { DecodedResults } from '../schemas/decoded-memory.ts';
 
 /** If the client does not read for this long, the records in memory are freed. */
@@ -32,15 +33,14 @@ export class StreamOutput {
    * @param onSlow called if the client has not read for 1 s
    */
   write(text: string, onSlow: () => void): Promise<void> | undefined {
-    if (this.isClosed || text === '' || this.#response.write(text)) return undefined;
-    return this.#waitUntilDrained(onSlow);
+    const drained = this.isClosed || text === '' ? undefined : writeChunk(this.#response, text);
+    return drained && this.#waitUntilDrained(drained, onSlow);
   }
 
   /** Waits until the socket has taken the buffered text. Counts this text in the memory budget. */
-  async #waitUntilDrained(onSlow: () => void): Promise<void> {
+  async #waitUntilDrained(drained: Promise<void>, onSlow: () => void): Promise<void> {
     const response = this.#response;
     const bytes = response.writableLength;
-    const { promise, resolve } = Promise.withResolvers<void>();
     const slowTimer = this.#clock.after(slowClientMs, onSlow);
     const stallTimer = this.#clock.every(stalledClientMs, () => {
       if (!this.#memory.isScarce && !this.#decoded?.isBlocking) return;
@@ -51,12 +51,10 @@ export class StreamOutput {
         );
       response.destroy();
     });
-    response.once('drain', resolve).once('close', resolve);
     this.#memory.add(bytes);
-    await promise;
+    await drained;
     this.#memory.release(bytes);
     slowTimer.cancel();
     stallTimer.cancel();
-    response.off('drain', resolve).off('close', resolve);
   }
 }

@@ -1,5 +1,6 @@
 import type { FastifyReply } from 'fastify';
 import type { HttpProblem } from '../errors/problem.ts';
+import { writeChunk } from '../request/write-chunk.ts';
 import { mostImportantProblem } from './record-writes.ts';
 
 /**
@@ -60,15 +61,6 @@ export class UploadResponse {
 
   async #write(results: Iterable<string>): Promise<void> {
     const response = this.#reply.raw;
-    if (response.closed || response.write(`${Array.from(results).join('\n')}\n`)) return;
-    await new Promise<void>((resolve) => {
-      const done = () => {
-        response.off('drain', done);
-        response.off('close', done);
-        resolve();
-      };
-      response.on('drain', done);
-      response.on('close', done);
-    });
+    if (!response.closed) await writeChunk(response, `${Array.from(results).join('\n')}\n`);
   }
 }
