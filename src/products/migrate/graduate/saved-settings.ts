@@ -49,6 +49,11 @@ export function readListenHosts(disk: Disk, directory: string, listener: string)
   return readFile(disk, directory, ownFiles.savedSettings).settings.get(hostsSetting(listener))?.split(',') ?? [];
 }
 
+/** Reads a setting that a broker had in its file, flags or variables at its last start. */
+export function readSavedSetting(disk: Disk, directory: string, name: string): string | undefined {
+  return readFile(disk, directory, ownFiles.savedSettings).settings.get(name);
+}
+
 function hostsSetting(listener: string): string {
   return `listener.hosts.${listener.toLowerCase()}`;
 }

@@ -6,17 +6,18 @@ import {
   kafkaReleaseOf,
   managedByRegistry,
   metadataVersionOf,
+  parseTotalSize,
 } from '#metadata';
 import type { Address } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { formatProperties, withoutUnconfirmedAdmin } from '#security';
-import { splitList } from '#text';
+import { formatBrokerIds, splitList } from '#text';
 import { commandLine, UserError } from '#util';
 import { cancelGoals } from './cancel-goals.ts';
 import { chooseAddresses } from './choose-addresses.ts';
 import { addedSuperUser, clientEndpoints, type KafkaBroker, kafkaFile, kafkaProperties } from './kafka-properties.ts';
 import { offsetsRetentionForKafka } from './offsets-retention.ts';
-import { readListenHosts, readOwnSecuritySettings, settingsForKafka } from './saved-settings.ts';
+import { readListenHosts, readOwnSecuritySettings, readSavedSetting, settingsForKafka } from './saved-settings.ts';
 import { findTokenOnlySettings, hiddenValue, securityForKafka } from './security-settings.ts';
 import type { Conversion, StoppedBroker, StoppedCluster } from './stopped-cluster.ts';
 import { applyTieredStarts, endTiering, findTieredPartitions, listTieredTopics, type TieredPartition } from './tiered-topics.ts';
@@ -62,6 +63,7 @@ async function prepare(cluster: StoppedCluster, { firstPort, voters, listenerNam
   const tiered = findTieredPartitions(cluster);
   if (tiered.length > 0) return { tiered };
   await applyTieredStarts(cluster);
+  noteTotalSize(cluster);
   const records = recordsForKafka(cluster, level).map((record) => encodeRecord(record, level));
   const controllers = planned === undefined ? voters : new Map(planned.map(({ id, controller }) => [id, controller]));
   await quorum.change((id) => controllers.get(id)!, records, keepsSettings ? { listenerName } : {});
@@ -128,6 +130,19 @@ function convertSecurity({ disk, note }: StoppedCluster, broker: StoppedBroker):
   for (const name of removed)
     note(`Removed the setting ${name} from broker ${broker.id}. Clients that depend on it cannot connect to Apache Kafka.`);
   return settings;
+}
+
+/** Warns that the brokers lose their log.retention.total.size, whether the metadata has it or their last start did. */
+function noteTotalSize({ disk, image: { configs }, brokers, note }: StoppedCluster): void {
+  const name = 'log.retention.total.size';
+  const limited = brokers.flatMap(({ id, directory }) => {
+    const stored = configs.of('broker', String(id)).get(name) ?? configs.of('broker', '').get(name);
+    return parseTotalSize((stored ?? readSavedSetting(disk, directory, name) ?? '-1').trim()) === undefined ? [] : id;
+  });
+  if (limited.length === 0) return;
+  note(
+    `Apache Kafka has no limit like ${name}, so the logs of ${formatBrokerIds(limited)} can fill the disk. Set retention.bytes for the large topics.`,
+  );
 }
 
 /** Creates the metadata records that Apache Kafka needs. The records cancel goals, turn off tiered storage and remove unknown configs. */
