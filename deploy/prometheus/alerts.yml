@@ -50,7 +50,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} cannot write records
-          description: Its disk is full, hangs or has failed. Partitions without other replicas take no writes.
+          description: Its disk is full, hangs or has failed. Partitions without other replicas take no writes. Run kafka-lite-cluster doctor -b HOST:PORT to see how to free space. See "A full disk" in docs/operating/full-disk.md.
 
       - alert: KafkaLiteRecordsMissing
         expr: kafkalite:problem{kind="missing-records"}
@@ -114,7 +114,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The disk of broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} is almost full
-          description: The broker rejects records when less than 5 % and less than 256 MiB of the disk are free.
+          description: The broker rejects records when less than 5 % and less than 256 MiB of the disk are free. Run kafka-lite-cluster doctor -b HOST:PORT to see how to free space. See "A full disk" in docs/operating/full-disk.md.
 
       - alert: KafkaLiteClockJump
         expr: kafkalite:problem{kind="clock-jump"}
@@ -138,6 +138,14 @@ groups:
         annotations:
           summary: Replicas on broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} may have lost acknowledged records
           description: Run kafka-lite-cluster doctor -b HOST:PORT. It names the partitions and offsets, and the command that ends this alert.
+
+      - alert: KafkaLiteSizeLimitIneffective
+        expr: kafkalite:problem{kind="size-limit"}
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The disk of broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} can fill up despite log.retention.total.size
+          description: The limit is too high, or has too little to delete. Run kafka-lite-cluster doctor -b HOST:PORT to see which. See "A full disk" in docs/operating/full-disk.md.
 
       - alert: KafkaLiteNoSpareVoter
         expr: kafkalite:problem{kind="no-spare-voter"} unless on (kafka_cluster) kafkalite:problem{kind="broker-down"}
@@ -269,7 +277,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The disk of the broker at {{ $labels.instance }} will be full within four hours
-          description: The forecast uses the growth of the last hour.
+          description: The forecast uses the growth of the last hour. See "A full disk" in docs/operating/full-disk.md.
 
       # The brokers compare their disks with each other. This alert also fires if all disks are slow.
       - alert: KafkaLiteFsyncSlow

@@ -89,6 +89,7 @@ export {
   type LogDirectory,
   type PartitionSizes,
   readPartitionSizes,
+  type Shortening,
   type TopicSize,
   visitLogDirectories,
 } from './requests/log-dirs.ts';

@@ -47,7 +47,7 @@ export {
   type SchemaName,
   type ValueFormat,
 } from './record-json.ts';
-export { findExceededRetention, type RetentionSettings } from './retention.ts';
+export { describeShortening, findExceededRetention, findShortest, type RetentionSettings } from './retention.ts';
 export { convertSynonym, explainSetting, formatSetting, parseBoolean, parseSetting, settingExamples } from './settings.ts';
 export {
   type ByteFormat,

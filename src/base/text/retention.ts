@@ -1,3 +1,4 @@
+import { formatDuration } from './duration.ts';
 import { formatSetting } from './settings.ts';
 
 /** The effective settings of a topic. */
@@ -13,4 +14,25 @@ export function findExceededRetention(settings: RetentionSettings, timestampMs: 
   const isTooOld = Number(retentionMs) >= 0 && timestampMs >= 0 && nowMs - timestampMs > Number(retentionMs);
   if (!isTooOld || !settings.get('cleanup.policy')?.includes('delete')) return undefined;
   return `retention.ms=${formatSetting('retention.ms', retentionMs)}`;
+}
+
+/** A replica whose oldest records log.retention.total.size has deleted. */
+export interface ShortenedReplica {
+  readonly partition: number;
+  readonly broker: number;
+  /** Timestamp of the first remaining record, in milliseconds since 1970; -1 if it has none. */
+  readonly oldestTimestamp: bigint | number;
+}
+
+/** Finds the replica that keeps the shortest history. It stands for its topic, because only that much history is complete. */
+export function findShortest<Replica extends ShortenedReplica>(replicas: readonly Replica[]): Replica | undefined {
+  return replicas.toSorted((a, b) => Number(b.oldestTimestamp) - Number(a.oldestTimestamp))[0];
+}
+
+/** Says that log.retention.total.size has shortened a topic, and how much history remains. The text does not end with a period. */
+export function describeShortening(topic: string, { partition, broker, oldestTimestamp }: ShortenedReplica, nowMs: number): string {
+  const text = `log.retention.total.size has shortened ${topic}`;
+  if (oldestTimestamp < 0) return `${text} on broker ${broker}`;
+  const age = formatDuration(Math.max(0, nowMs - Number(oldestTimestamp)) / 1000);
+  return `${text}: the oldest record of partition ${partition} on broker ${broker} is ${age} old`;
 }

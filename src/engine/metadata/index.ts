@@ -85,10 +85,11 @@ export { measureProgress, type OpenMove, type Progress } from './goals/progress.
 export { chooseVoters, nextVoterChange, type QuorumLayout, type QuorumMember } from './goals/voters.ts';
 export {
   AffectedPartitions,
-  adviceOnDisk,
+  adviseOnDisk,
   adviseOnVoters,
   type BrokerFacts,
   countSpareVoters,
+  fullDiskGuide,
   judgeCluster,
   judgeLayout,
   PartitionHealth,

@@ -1,10 +1,22 @@
-import { type Cluster, findOffsets, type KnownTopic, ownSourceOf, readTopicSettings, requestSettings, type SettingsOwner } from '#client';
+import {
+  type Cluster,
+  describeLogDirectories,
+  findOffsets,
+  ifAvailable,
+  type KnownTopic,
+  ownSourceOf,
+  readTopicSettings,
+  requestSettings,
+  type SettingsOwner,
+} from '#client';
+import { parseTotalSize } from '#metadata';
 import { explainSetting, formatBytes, formatRecordBound, pluralize } from '#text';
 import { resolveBrokerSetting } from './broker-defaults.ts';
 import { countRecords, readPartitionTotals } from './topic-totals.ts';
 
 /** The topic settings that delete records. Each has a broker setting with the prefix `log.` as its default. */
 const deletingSettings = ['cleanup.policy', 'retention.ms', 'retention.bytes'];
+const totalSizeSetting = 'log.retention.total.size';
 
 type Changes = Readonly<Record<string, string | null>>;
 type Lookup = (setting: string) => string | null | undefined;
@@ -22,6 +34,37 @@ interface Limits {
  * @returns phrases that complete "This deletes", such as `up to 40 records of topic orders, if older than 30 ms`
  */
 export async function findSettingLosses(cluster: Cluster, owner: SettingsOwner, changes: Changes): Promise<string[]> {
+  const ofTotalSize = owner.kind === 'broker' && totalSizeSetting in changes ? await findTotalSizeLosses(cluster, owner, changes) : [];
+  return [...ofTotalSize, ...(await findTopicLosses(cluster, owner, changes))];
+}
+
+/** Lists the brokers whose logs exceed a lower log.retention.total.size, and those whose size is unknown. */
+async function findTotalSizeLosses(cluster: Cluster, owner: SettingsOwner, changes: Changes): Promise<string[]> {
+  await cluster.refresh([]);
+  const losses = affectedBrokers(cluster, owner).map(async (id) => {
+    const settings = await requestSettings(cluster, { kind: 'broker', name: String(id) });
+    const [before, after] = [{}, { [ownSourceOf(owner)]: changes }].map((replacements) =>
+      parseTotalSize(resolveBrokerSetting(settings, totalSizeSetting, replacements)?.trim() ?? '-1'),
+    );
+    if (after === undefined) return [];
+    const [directory] = (await ifAvailable(() => describeLogDirectories(cluster, id))) ?? [];
+    const records = `the oldest records of the largest topics on broker ${id}`;
+    if (directory === undefined) return `${records}, if its logs exceed the limit`;
+    const bytesOf = (size: typeof after) => ('bytes' in size ? size.bytes : size.shareOfDisk * Number(directory.totalBytes));
+    const used = directory.topics.flatMap(({ partitions }) => partitions).reduce((sum, each) => sum + Number(each.partitionSize), 0);
+    const limit = bytesOf(after);
+    // A share of a disk whose size is unknown (-1) is no limit.
+    if (limit < 0 || used <= limit || (before !== undefined && bytesOf(before) <= limit)) return [];
+    return `${records}, to shrink its logs from ${formatBytes(used)} to ${formatBytes(limit)}`;
+  });
+  return (await Promise.all(losses)).flat();
+}
+
+function affectedBrokers(cluster: Cluster, owner: SettingsOwner): number[] {
+  return owner.name === '' ? cluster.metadata.brokers.all().flatMap(({ id, fenced }) => (fenced ? [] : id)) : [Number(owner.name)];
+}
+
+async function findTopicLosses(cluster: Cluster, owner: SettingsOwner, changes: Changes): Promise<string[]> {
   if (owner.kind === 'group' || !Object.keys(changes).some((name) => deletingSettings.includes(name.replace(/^log\./, '')))) return [];
   await cluster.refresh(owner.kind === 'topic' ? [owner.name] : null);
   const topics = cluster.metadata.topics.all().filter(({ name }) => owner.kind === 'broker' || name === owner.name);
@@ -74,9 +117,8 @@ async function compareBrokers(
   changes: Changes,
   topics: readonly KnownTopic[],
 ): Promise<(topic: KnownTopic) => Limits | undefined> {
-  const running = cluster.metadata.brokers.all().filter(({ fenced }) => !fenced);
   const brokers = await Promise.all(
-    (owner.name === '' ? running.map(({ id }) => id) : [Number(owner.name)]).map(async (id) => {
+    affectedBrokers(cluster, owner).map(async (id) => {
       const settings = await requestSettings(cluster, { kind: 'broker', name: String(id) });
       const resolve = (replacements = {}) =>
         new Map(deletingSettings.map((name) => [name, resolveBrokerSetting(settings, `log.${name}`, replacements)]));

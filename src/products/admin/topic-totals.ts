@@ -1,4 +1,5 @@
-import { type Cluster, ClusterWithTimeouts, readPartitionSizes, type TopicSize } from '#client';
+import { type Cluster, ClusterWithTimeouts, readPartitionSizes, type Shortening, type TopicSize } from '#client';
+import { findShortest } from '#text';
 import { type OffsetBounds, readOffsetBounds } from './list-topics.ts';
 
 /** Timeout for a broker's response. A hung broker delays a listing by this time, and the totals of its partitions are then unknown. */
@@ -8,6 +9,7 @@ const brokerTimeoutMs = 5_000;
 export interface PartitionTotals extends OffsetBounds {
   /** Size on disk of the largest replica. Null if the client lacks the DESCRIBE permission on the cluster, or if no replica is online. */
   readonly bytes: bigint | null;
+  readonly shortenings: readonly Shortening[];
 }
 
 /** Sums over the partitions of a topic. A sum is null if a part of it is unknown. */
@@ -18,6 +20,8 @@ export interface TopicTotals {
   readonly records: bigint | null;
   readonly latestOffsetSum: bigint | null;
   readonly bytes: bigint | null;
+  /** Set if log.retention.total.size has shortened the topic: the replica with the shortest history. */
+  readonly shortened?: Shortening;
 }
 
 /** Requests the offsets and sizes of all partitions of topics, by topic and partition. Does not wait for partitions without a leader. */
@@ -28,7 +32,7 @@ export async function readPartitionTotals(cluster: Cluster, topics: readonly Top
   return new Map(
     [...bounds].map(([name, partitions]) => [
       name,
-      partitions.map((offsets, partition) => ({ ...offsets, bytes: sizes?.get(name)?.get(partition) ?? null })),
+      partitions.map((offsets, partition) => ({ ...offsets, ...(sizes?.get(name)?.get(partition) ?? { bytes: null, shortenings: [] }) })),
     ]),
   );
 }
@@ -37,7 +41,9 @@ export async function readPartitionTotals(cluster: Cluster, topics: readonly Top
 export function sumTotals(partitions: readonly PartitionTotals[]): TopicTotals {
   const sum = (part: (partition: PartitionTotals) => bigint | null) =>
     partitions.map(part).reduce((total, each) => (total === null || each === null ? null : total + each), 0n);
-  return { records: sum(countRecords), latestOffsetSum: sum(({ latest }) => latest), bytes: sum(({ bytes }) => bytes) };
+  const sums = { records: sum(countRecords), latestOffsetSum: sum(({ latest }) => latest), bytes: sum(({ bytes }) => bytes) };
+  const shortened = findShortest(partitions.flatMap(({ shortenings }) => shortenings));
+  return { ...sums, ...(shortened && { shortened }) };
 }
 
 /** The number of offsets in a partition. Null while it has no leader. */

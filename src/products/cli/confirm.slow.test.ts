@@ -66,6 +66,11 @@ test.each([
     loss: 'up to 3 records of topic orders',
     check: 'config describe broker default',
   },
+  {
+    command: 'config set broker default log.retention.total.size=10B',
+    loss: 'the oldest records of the largest topics on broker 1',
+    check: 'config describe broker default',
+  },
   { command: 'group delete readers', loss: 'group readers with its committed offsets', check: plan },
   { command: 'group delete-offsets readers --all-topics', loss: 'for 2 partitions of orders', check: plan },
   { command: 'schema delete names', loss: 'version 1 of names', check: 'schema list' },

@@ -4,7 +4,7 @@ import { IdMap } from '#util';
 import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
 import { hasWaitingRecords } from '../groups/lag.ts';
 import { nameOf } from '../metadata.ts';
-import { readPartitionSizes } from '../requests/log-dirs.ts';
+import { type PartitionSizes, readPartitionSizes } from '../requests/log-dirs.ts';
 import { readTopicSettings, requestSettings } from '../requests/settings.ts';
 import { describeTransactionsOfProducers } from '../transactions/describe-transactions.ts';
 import { findOpenTransactions, listProducers } from '../transactions/open-transactions.ts';
@@ -39,17 +39,19 @@ export async function diagnoseGroups(
   const groups = await cluster.clock.scheduler.map(givenGroups, (group) => applyIsolation(cluster, group), { parallel: 8 });
   const positions = groups.flatMap(({ offsets }) => offsets);
   const waiting = positions.filter(hasWaitingRecords);
-  const [histories, offlineReplicasOf, retentionOf, transactionOf, hasTransactions] = await Promise.all([
+  const [histories, offlineReplicasOf, retentionOf, transactionOf, hasTransactions, shorteningsOf] = await Promise.all([
     readHistories(cluster, groups, maxSamples),
     findOfflinePartitions(cluster, positions),
     readRetention(cluster, waiting),
     findBlockingTransactions(cluster, positions),
     findTransactionalPartitions(cluster, positions.filter(isOvertaken)),
+    findShortenedPartitions(cluster, positions.filter(isOvertaken)),
   ]);
   const now = cluster.clock.now();
   return cluster.clock.scheduler.map(groups, (group) => {
     const history = histories.get(group.groupId);
-    return { ...judgeGroup({ ...group, now, history, offlineReplicasOf, retentionOf, transactionOf, hasTransactions }), history };
+    const facts = { ...group, now, history, offlineReplicasOf, retentionOf, transactionOf, hasTransactions, shorteningsOf };
+    return { ...judgeGroup(facts), history };
   });
 }
 
@@ -98,19 +100,29 @@ async function readRetention(cluster: Cluster, waiting: readonly GroupPosition[]
   );
   const limitOf = (topic: string, name: string) =>
     settings?.get(topic)?.get('cleanup.policy')?.includes('delete') ? Number(settings.get(topic)!.get(name) ?? -1) : -1;
-  const limitedBySize = Array.from(
-    Map.groupBy(
-      waiting.filter(({ topic }) => limitOf(topic, 'retention.bytes') >= 0),
-      ({ topic }) => topic,
-    ),
-    ([name, each]) => ({ name, partitions: each.reduce((most, { partition }) => Math.max(most, partition + 1), 0) }),
-  );
-  const sizes = limitedBySize.length === 0 ? undefined : await ifAvailable(() => readPartitionSizes(cluster, limitedBySize));
+  const limitedBySize = waiting.filter(({ topic }) => limitOf(topic, 'retention.bytes') >= 0);
+  const sizes = await readSizes(cluster, limitedBySize);
   return ({ topic, partition }) => {
-    const size = sizes?.get(topic)?.get(partition);
+    const size = sizes?.get(topic)?.get(partition)?.bytes;
     const limits = { retentionMs: limitOf(topic, 'retention.ms'), retentionBytes: limitOf(topic, 'retention.bytes') };
     return { ...limits, sizeBytes: size === undefined ? undefined : Number(size) };
   };
+}
+
+async function findShortenedPartitions(cluster: Cluster, positions: readonly GroupPosition[]): Promise<GroupFacts['shorteningsOf']> {
+  const sizes = await readSizes(cluster, positions);
+  return ({ topic, partition }) => ({
+    leader: cluster.metadata.topics.byName(topic)?.partitions[partition]?.leader,
+    replicas: sizes?.get(topic)?.get(partition)?.shortenings ?? [],
+  });
+}
+
+async function readSizes(cluster: Cluster, positions: readonly GroupPosition[]): Promise<PartitionSizes | undefined> {
+  const topics = Array.from(
+    Map.groupBy(positions, ({ topic }) => topic),
+    ([name, each]) => ({ name, partitions: each.reduce((most, { partition }) => Math.max(most, partition + 1), 0) }),
+  );
+  return topics.length === 0 ? undefined : ifAvailable(() => readPartitionSizes(cluster, topics));
 }
 
 async function findBlockingTransactions(cluster: Cluster, positions: readonly GroupPosition[]): Promise<GroupFacts['transactionOf']> {

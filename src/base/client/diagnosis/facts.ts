@@ -1,5 +1,6 @@
 import type { GroupHistory } from '#protocol/extensions/group-history.ts';
 import { hasWaitingRecords, type Lag } from '../groups/lag.ts';
+import type { Shortening } from '../requests/log-dirs.ts';
 import type { DescribedTransaction } from '../transactions/describe-transactions.ts';
 import type { OpenTransaction } from '../transactions/open-transactions.ts';
 
@@ -90,6 +91,8 @@ export interface GroupFacts extends GroupToDiagnose {
    * offset.
    */
   hasTransactions(position: GroupPosition): boolean;
+  /** The replicas that log.retention.total.size has shortened, and the leader. Known for the same partitions as {@link hasTransactions}. */
+  shorteningsOf(position: GroupPosition): { readonly leader: number | undefined; readonly replicas: readonly Shortening[] };
   /** Returns the oldest open transaction in the partition of `position`. */
   transactionOf(position: GroupPosition): BlockingTransaction | undefined;
 }

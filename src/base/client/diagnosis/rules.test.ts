@@ -38,6 +38,7 @@ function judge({ position, history, ...facts }: Situation) {
     retentionOf: () => undefined,
     transactionOf: () => undefined,
     hasTransactions: () => false,
+    shorteningsOf: () => ({ leader: 1, replicas: [] }),
     ...facts,
   });
 }
@@ -103,4 +104,19 @@ test('an old record timestamp alone does not trigger the advice to delete a grou
 
   expect(adviceAfter(0)).not.toContain('delete');
   expect(adviceAfter(600_000)).toContain('delete');
+});
+
+test.each([
+  { replica: 'the leader starts at that offset', broker: 1, startOffset: 150n, isBlamed: true },
+  { replica: 'the leader has been shortened again', broker: 1, startOffset: 170n, isBlamed: true },
+  { replica: 'a former leader starts at that offset', broker: 2, startOffset: 150n, isBlamed: true },
+  { replica: 'only a follower with a lower limit starts later', broker: 2, startOffset: 170n, isBlamed: false },
+  { replica: 'something else has deleted more since', broker: 1, startOffset: 120n, isBlamed: false },
+])('log.retention.total.size is blamed for lost records if $replica: $isBlamed', ({ broker, startOffset, isBlamed }) => {
+  const replicas = [{ topic: 'orders', partition: 0, broker, startOffset, oldestTimestamp: 0n }];
+
+  const { causes } = judge({ now: 90_000, position: { logStartOffset: 150n, lagMs: 1 }, shorteningsOf: () => ({ leader: 1, replicas }) });
+
+  const blame = `total.size has shortened orders: the oldest record of partition 0 on broker ${broker} is 1 min 30 s old.`;
+  expect(causes[0]!.evidence.endsWith(blame)).toBe(isBlamed);
 });

@@ -1,5 +1,5 @@
 import { awayAfterMs, type PartitionFacts, slowestUsualCommitMs } from '#protocol/extensions/group-history.ts';
-import { formatBrokerIds, formatBytes, formatDuration, listFirst, pluralize, resendGroupOf } from '#text';
+import { describeShortening, formatBrokerIds, formatBytes, formatDuration, listFirst, pluralize, resendGroupOf } from '#text';
 import { commandLine } from '#util';
 import { hasWaitingRecords } from '../groups/lag.ts';
 import { nameOf } from '../metadata.ts';
@@ -152,8 +152,8 @@ function findDeletedRecords(group: Situation): Finding | undefined {
   const { sure, possible } = Object.groupBy(group.offsets.filter(isOvertaken), (position) => lossIn(group, position));
   const lost = sure ?? possible;
   if (lost === undefined) return undefined;
-  const first = lost[0]!;
-  const evidence = `The group is at offset ${first.currentOffset} of ${nameOf(first)}, but the partition now starts at offset ${first.logStartOffset}.${alsoIn(lost)}`;
+  const first = lost.find((position) => blameSizeLimit(group, position) !== '') ?? lost[0]!;
+  const evidence = `The group is at offset ${first.currentOffset} of ${nameOf(first)}, but the partition now starts at offset ${first.logStartOffset}.${alsoIn(lost)}${blameSizeLimit(group, first)}`;
   return {
     level: sure ? 'problem' : 'note',
     title: `${sure ? 'Records' : 'Offsets'} were deleted before the group read them`,
@@ -161,6 +161,17 @@ function findDeletedRecords(group: Situation): Finding | undefined {
     nextStep: 'Reset the group to the earliest offset, because auto.offset.reset=latest would also skip the remaining records.',
     ...placeOf(first),
   };
+}
+
+/**
+ * Names log.retention.total.size if it has set the log start offset that the group sees. The leader may have deleted more since that offset
+ * was read. A follower that starts later proves nothing, because the group does not read from it.
+ */
+function blameSizeLimit(group: Situation, position: GroupPosition): string {
+  const { leader, replicas } = group.shorteningsOf(position);
+  const start = position.logStartOffset!;
+  const cause = replicas.find(({ broker, startOffset }) => (broker === leader ? startOffset >= start : startOffset === start));
+  return cause === undefined ? '' : ` The limit ${describeShortening(position.topic, cause, group.now)}.`;
 }
 
 /**

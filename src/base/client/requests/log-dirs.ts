@@ -2,6 +2,7 @@ import { NetworkError } from '#platform';
 import { errorSentence, KafkaError } from '#protocol';
 import { type DescribeLogDirsResponse, describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import { chunksOf } from '#text';
+import { getOrInsert } from '#util';
 import { type Cluster, maxConcurrentBrokers } from '../cluster.ts';
 import { readMetadata } from '../read-metadata.ts';
 
@@ -46,8 +47,17 @@ function partitionsToRequest({ partitions, leaders }: TopicSize, broker: number)
   return leaders === undefined ? all : all.filter((index) => leaders[index] === broker || leaders[index]! < 0);
 }
 
-/** Size of each partition in bytes, by topic and partition. */
-export type PartitionSizes = ReadonlyMap<string, ReadonlyMap<number, bigint>>;
+/** A replica whose oldest records log.retention.total.size has deleted. Apache Kafka reports none. */
+export type Shortening = LogDirectory['shortened'][number] & { readonly broker: number };
+
+interface PartitionSize {
+  bytes: bigint;
+  /** Any replica can be shortened, because each broker applies its own limit. */
+  readonly shortenings: Shortening[];
+}
+
+/** Size of each partition, by topic and partition. */
+export type PartitionSizes = ReadonlyMap<string, ReadonlyMap<number, Readonly<PartitionSize>>>;
 
 /**
  * Requests the sizes of topics from all brokers. The size of a partition is that of its largest replica. Brokers that do not respond are
@@ -55,9 +65,9 @@ export type PartitionSizes = ReadonlyMap<string, ReadonlyMap<number, bigint>>;
  */
 export async function readPartitionSizes(cluster: Cluster, topics: readonly TopicSize[]): Promise<PartitionSizes | undefined> {
   const { brokers } = await readMetadata(cluster, []);
-  const sizes = new Map<string, Map<number, bigint>>(topics.map(({ name }) => [name, new Map()]));
-  const failures = await visitLogDirectories(cluster, { brokers: [...brokers.keys()], topics }, (_, directory) =>
-    addSizes(sizes, directory),
+  const sizes = new Map<string, Map<number, PartitionSize>>(topics.map(({ name }) => [name, new Map()]));
+  const failures = await visitLogDirectories(cluster, { brokers: [...brokers.keys()], topics }, (broker, directory) =>
+    addSizes(sizes, broker, directory),
   );
   const isDenied = [...failures.values()].some(
     (error) => error instanceof KafkaError && error.errorName === 'CLUSTER_AUTHORIZATION_FAILED',
@@ -95,11 +105,18 @@ export async function visitLogDirectories(
   return failures;
 }
 
-function addSizes(sizes: ReadonlyMap<string, Map<number, bigint>>, { topics }: LogDirectory): void {
+function addSizes(sizes: ReadonlyMap<string, Map<number, PartitionSize>>, broker: number, { topics, shortened }: LogDirectory): void {
   for (const { name, partitions } of topics) {
     const known = sizes.get(name);
     if (known === undefined) continue;
-    for (const { partitionIndex, partitionSize } of partitions)
-      if (partitionSize > (known.get(partitionIndex) ?? -1n)) known.set(partitionIndex, partitionSize);
+    for (const { partitionIndex, partitionSize } of partitions) {
+      const size = getOrInsert(known, partitionIndex, () => ({ bytes: partitionSize, shortenings: [] }));
+      if (partitionSize > size.bytes) size.bytes = partitionSize;
+    }
   }
+  for (const replica of shortened)
+    sizes
+      .get(replica.topic)
+      ?.get(replica.partition)
+      ?.shortenings.push({ ...replica, broker });
 }

@@ -187,6 +187,11 @@ export const describeLogDirsResultExtensions = {
   ),
   /** See {@link registerBrokerRecordExtensions}. */
   hasSlowDisk: bool({ versions: '2+', tag: 10_001, default: false, ignorable: true }),
+  /** The requested replicas whose start log.retention.total.size has deleted. If the request names no topic, all such replicas. */
+  shortened: array(
+    { topic: string(), partition: int32(), startOffset: int64(), oldestTimestamp: int64() },
+    { versions: '2+', tag: 10_006, ignorable: true },
+  ),
 };
 
 /** Fields of an acknowledgement batch in a ShareAcknowledge request. */

@@ -51,3 +51,19 @@ test.each([
 
   expect(problem!.advice!.includes('quorum recover')).toBe(expected);
 });
+
+test.each([false, true])('the advice for a full disk links the guide, and omits the size limit for Apache Kafka (%s)', (lacksGoals) => {
+  const brokers = [{ id: 1, state: 'running' as const, isCordoned: true, hasSlowDisk: false }];
+
+  const [problem] = judgeCluster({
+    brokers,
+    noController: undefined,
+    voters: undefined,
+    partitions: new PartitionHealth(),
+    layout: [],
+    lacksGoals,
+  });
+
+  expect(problem!.advice).toMatch(/retention\.bytes=.*topic empty.*compacted.*topic delete.*full-disk\.md/);
+  expect(problem!.advice!.includes('log.retention.total.size')).toBe(!lacksGoals);
+});

@@ -92,7 +92,7 @@ export function judgeCluster({ brokers, noController, voters, partitions, layout
   }
   const ofLayout = lacksGoals ? layout.map((each) => ({ ...each, advice: 'Move replicas with kafka-reassign-partitions.sh.' })) : layout;
   const ofQuorum = voters === undefined ? [] : judgeQuorum(voters, brokers.length, lacksGoals);
-  return [...down, ...brokers.flatMap(judgeDisk), ...judgePartitions(partitions), ...ofQuorum, ...ofLayout];
+  return [...down, ...brokers.flatMap((broker) => judgeDisk(broker, lacksGoals)), ...judgePartitions(partitions), ...ofQuorum, ...ofLayout];
 }
 
 function judgeMissingBroker({ id, state }: BrokerFacts, hasController: boolean, lacksGoals: boolean): Problem {
@@ -104,15 +104,31 @@ function judgeMissingBroker({ id, state }: BrokerFacts, hasController: boolean, 
   return { kind: 'broker-down', broker: id, text, advice };
 }
 
-/** The fix for each problem of a disk. */
-export const adviceOnDisk = {
-  'disk-unwritable': "If it is full, delete topics, or shorten their retention. Otherwise, see the broker's log.",
-  'disk-slow': 'Check the disk and its I/O limits. Once it is fast, the broker returns within 10 minutes, or after a restart.',
-  'disk-almost-full': 'Free some space, because a broker with a full disk rejects new records.',
-} as const;
+/** The sentence that ends each advice about disk space. */
+export const fullDiskGuide = 'See "A full disk" in docs/operating/full-disk.md.';
 
-function judgeDisk({ id, isCordoned, hasSlowDisk }: BrokerFacts): Problem[] {
-  const problem = (kind: keyof typeof adviceOnDisk, text: string) => [{ kind, broker: id, text, advice: adviceOnDisk[kind] }];
+type DiskProblem = 'disk-unwritable' | 'disk-slow' | 'disk-almost-full' | 'size-limit';
+
+/** The fix for a problem of a disk. @param isApacheKafka true to omit log.retention.total.size, which Apache Kafka lacks */
+export function adviseOnDisk(kind: DiskProblem, isApacheKafka = false): string {
+  const limit =
+    ' To limit all topics together, run `kafka-lite-cluster config set broker default log.retention.total.size=70% --bootstrap-server=HOST:PORT`.';
+  const remedies =
+    'find the largest topics with `kafka-lite-cluster topic list --bootstrap-server=HOST:PORT`. ' +
+    'Shorten each partition of one with `kafka-lite-cluster config set topic TOPIC retention.bytes=SIZE --bootstrap-server=HOST:PORT`, ' +
+    'or run `kafka-lite-cluster topic empty TOPIC --bootstrap-server=HOST:PORT`.' +
+    (isApacheKafka ? '' : limit) +
+    ' None of these shrinks a topic that is only compacted, but `kafka-lite-cluster topic delete TOPIC --bootstrap-server=HOST:PORT` frees its space.';
+  return {
+    'disk-unwritable': `If the disk is not full, see the broker's log. If it is, ${remedies} ${fullDiskGuide}`,
+    'disk-slow': 'Check the disk and its I/O limits. Once it is fast, the broker returns within 10 minutes, or after a restart.',
+    'disk-almost-full': `A broker with a full disk rejects new records. To free space, ${remedies} ${fullDiskGuide}`,
+    'size-limit': `The disk can fill up despite the limit. ${fullDiskGuide}`,
+  }[kind];
+}
+
+function judgeDisk({ id, isCordoned, hasSlowDisk }: BrokerFacts, isApacheKafka: boolean): Problem[] {
+  const problem = (kind: DiskProblem, text: string) => [{ kind, broker: id, text, advice: adviseOnDisk(kind, isApacheKafka) }];
   if (isCordoned) return problem('disk-unwritable', `broker ${id} cannot store new records because its disk is full or hangs`);
   return hasSlowDisk ? problem('disk-slow', `broker ${id} has a slow disk, so other brokers take over where they can`) : [];
 }

@@ -41,6 +41,7 @@ const kinds = {
   'clock-jump': { level: 'warn', field: 'trouble', subject: 'Clock of broker' },
   'not-voting': { level: 'warn', field: 'trouble', subject: 'Voter' },
   'possible-loss': { level: 'warn', field: 'warnings', subject: 'Records of broker', summary: 'a replica may have lost records' },
+  'size-limit': { level: 'warn', field: 'warnings', subject: 'Size limit of broker' },
   'no-spare-voter': { level: 'warn', field: 'warnings', subject: 'Quorum' },
   'shared-rack': { level: 'warn', field: 'warnings', subject: 'Racks' },
   unbalanced: { level: 'warn', field: 'warnings', subject: 'Balance' },

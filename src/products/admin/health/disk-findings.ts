@@ -1,4 +1,5 @@
-import { formatBytes } from '#text';
+import { fullDiskGuide } from '#metadata';
+import { describeShortening, findShortest, formatBytes } from '#text';
 import type { Finding } from './finding.ts';
 import type { DirectoryStatus } from './inspect-cluster.ts';
 
@@ -13,6 +14,18 @@ export function directoryFindings(directories: readonly DirectoryStatus[]): Find
       ...quarantineFindings(`Set aside on broker ${broker}`, setAside),
     ];
   });
+}
+
+/** Lists the topics that log.retention.total.size has shortened. They are notes, because the limit works as intended. */
+export function shorteningFindings(directories: readonly DirectoryStatus[], nowMs: number): Finding[] {
+  const replicas = directories.flatMap(({ shortenings = [] }) => shortenings);
+  const topics = [...Map.groupBy(replicas, ({ topic }) => topic)];
+  return topics.map(([topic, ofTopic], index) => ({
+    what: 'Shortened topic',
+    level: 'note',
+    seen: describeShortening(topic, findShortest(ofTopic)!, nowMs),
+    ...(index === topics.length - 1 && { advice: `To keep more records, raise the limit or add disk space. ${fullDiskGuide}` }),
+  }));
 }
 
 /**

@@ -12,6 +12,7 @@ import { findPeerWarnings } from '../peer-warnings.ts';
 import { certificateFindings } from './certificate-findings.ts';
 import { clockFindings, minimumSkewMs } from './clock-findings.ts';
 import { clusterFindings, withVerdict } from './cluster-findings.ts';
+import { shorteningFindings } from './disk-findings.ts';
 import { type Finding, unknown } from './finding.ts';
 import { groupFindings } from './group-findings.ts';
 import { type BrokerReachability, inspectCluster } from './inspect-cluster.ts';
@@ -53,6 +54,7 @@ export async function checkHealth(cluster: Cluster, probes: BrokerProbes, comman
   const peers = warnings.map(({ problem, advice }): Finding => ({ what: 'Peers', level: 'warn', seen: problem, advice }));
   const findings = [
     ...clusterFindings(inspected),
+    ...shorteningFindings(inspected.directories, cluster.clock.now()),
     ...(await probeFindings(cluster, inspected.brokers, probes)),
     ...peers,
     ...others.flat(),

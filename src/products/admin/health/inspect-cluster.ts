@@ -1,4 +1,13 @@
-import { type Cluster, ClusterWithTimeouts, ifAvailable, maxSinceFetchMs, metadataTopic, nameOf, readTopicSettings } from '#client';
+import {
+  type Cluster,
+  ClusterWithTimeouts,
+  ifAvailable,
+  maxSinceFetchMs,
+  metadataTopic,
+  nameOf,
+  readTopicSettings,
+  type Shortening,
+} from '#client';
 import { type Layout, PartitionHealth } from '#metadata';
 import { type Address, formatAddress, NetworkError, programVersion, securityErrorOf, sleep } from '#platform';
 import { KafkaError, type ResponseOf } from '#protocol';
@@ -55,6 +64,7 @@ export interface DirectoryStatus {
   readonly freeBytes: number | undefined;
   readonly totalBytes: number | undefined;
   readonly setAside?: readonly Omit<QuarantineItem, 'partition' | 'isLoss' | 'isPrecaution'>[];
+  readonly shortenings?: readonly Shortening[];
 }
 
 export type OpenGoals = Pick<GoalProgress, 'retiring' | 'balance' | 'replicationFactors' | 'remainingMoves' | 'obstacles'>;
@@ -223,7 +233,7 @@ async function describeDirectories(cluster: Cluster, broker: number): Promise<Di
     cluster.send(broker, describeLogDirs, { topics: [] }, { timeoutMs: brokerTimeoutMs, channel: 'doctor' }),
   );
   const reportedBytes = (bytes: bigint) => (bytes < 0n ? undefined : Number(bytes));
-  return (response?.results ?? []).map(({ errorCode, logDir, totalBytes, usableBytes, isCordoned, setAside }) => ({
+  return (response?.results ?? []).map(({ errorCode, logDir, totalBytes, usableBytes, isCordoned, setAside, shortened }) => ({
     broker,
     path: logDir,
     isOffline: errorCode !== 'NONE',
@@ -231,5 +241,6 @@ async function describeDirectories(cluster: Cluster, broker: number): Promise<Di
     freeBytes: reportedBytes(usableBytes),
     totalBytes: reportedBytes(totalBytes),
     setAside: setAside.map((item) => ({ ...item, bytes: Number(item.bytes), timeMs: Number(item.timeMs) })),
+    shortenings: shortened.map((replica) => ({ ...replica, broker })),
   }));
 }

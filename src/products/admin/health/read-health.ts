@@ -1,5 +1,5 @@
 import { type Cluster, maxSinceFetchMs } from '#client';
-import { adviceOnDisk, judgeCluster, judgeLayout, mergeProblems, type Problem } from '#metadata';
+import { adviseOnDisk, judgeCluster, judgeLayout, mergeProblems, type Problem } from '#metadata';
 import { KafkaError } from '#protocol';
 import { describeHealth } from '#protocol/extensions/describe-health.ts';
 import { type DirectoryStatus, type InspectedCluster, inspectCluster } from './inspect-cluster.ts';
@@ -76,13 +76,17 @@ export function judgeFromOutside({
     layout: layout === undefined ? [] : judgeLayout(layout),
     lacksGoals,
   });
-  const problems = mergeProblems([directories.flatMap(judgeDirectory), ofCluster]);
+  const problems = mergeProblems([directories.flatMap((directory) => judgeDirectory(directory, lacksGoals)), ofCluster]);
   return { controllerId: controller < 0 ? null : controller, hasNames: mayDescribe, problems };
 }
 
-function judgeDirectory({ broker, path, isOffline, isCordoned, freeBytes, totalBytes = 0 }: DirectoryStatus): Problem[] {
+function judgeDirectory(
+  { broker, path, isOffline, isCordoned, freeBytes, totalBytes = 0 }: DirectoryStatus,
+  isApacheKafka: boolean,
+): Problem[] {
   const isLow = freeBytes !== undefined && freeBytes < Math.min(totalBytes * lowSpaceShare, lowSpaceBytes);
   if (!isOffline && (isCordoned || !isLow)) return [];
   const kind = isOffline ? 'disk-unwritable' : 'disk-almost-full';
-  return [{ kind, broker, text: `on broker ${broker}, ${path} is ${isOffline ? 'offline' : 'almost full'}`, advice: adviceOnDisk[kind] }];
+  const text = `on broker ${broker}, ${path} is ${isOffline ? 'offline' : 'almost full'}`;
+  return [{ kind, broker, text, advice: adviseOnDisk(kind, isApacheKafka) }];
 }

@@ -1,4 +1,5 @@
 import type { Finding } from '#admin/health/index.ts';
+import { fullDiskGuide } from '#metadata';
 import { requiredNodeVersion } from '#platform';
 import { commandLine } from '#util';
 
@@ -20,9 +21,10 @@ export function diskFinding(directory: string, bytes: number | undefined): Findi
   const what = `Disk of ${directory}`;
   if (bytes === undefined) return { what, level: 'warn', seen: 'free space unknown', advice: 'Check the free space, for example with df.' };
   const seen = `${(bytes / 1e9).toFixed(1)} GB free`;
-  if (bytes < failBelowBytes) return { what, level: 'fail', seen, advice: 'Free some space, or choose another directory with --data.' };
+  if (bytes < failBelowBytes)
+    return { what, level: 'fail', seen, advice: `Free some space, or choose another directory with --data. ${fullDiskGuide}` };
   if (bytes < warnBelowBytes)
-    return { what, level: 'warn', seen, advice: 'Free some space. A broker with a full disk rejects new records.' };
+    return { what, level: 'warn', seen, advice: `Free some space. A broker with a full disk rejects new records. ${fullDiskGuide}` };
   return { what, level: 'ok', seen };
 }
 

@@ -10,7 +10,7 @@ import {
   sumTotals,
 } from '#admin';
 import { type Cluster, exactJson } from '#client';
-import { pluralize } from '#text';
+import { describeShortening, pluralize } from '#text';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { topicNotFoundMessage } from '../common/did-you-mean.ts';
@@ -34,7 +34,7 @@ export async function topicDescribe(requested: readonly string[], flags: TopicDe
   await withCluster(flags, async (cluster) => {
     const isShown = ({ name }: DescribedTopic) => requested.length > 0 || flags.internal || !isSystemTopic(name);
     const topics = await addDetails(cluster, (await describeTopics(cluster, requested)).filter(isShown));
-    print(flags.json ? `${exactJson(topics)}\n` : topics.map(topicAsText).join('\n'));
+    print(flags.json ? `${exactJson(topics)}\n` : topics.map((topic) => topicAsText(topic, cluster.clock.now())).join('\n'));
     if (topics.length === 0 && requested.length === 0 && !flags.json) printNotice('No topics.');
     const missing = requested.filter((name) => !topics.some((topic) => topic.name === name));
     if (missing.length === 0) return;
@@ -69,8 +69,8 @@ async function addDetails(cluster: Cluster, topics: readonly DescribedTopic[]) {
 }
 
 /** Formats a heading, and a table with one row per partition. The last column lists the partition's problems, such as UNDER-REPLICATED. */
-function topicAsText(topic: TopicDetails): string {
-  const { name, id, partitions } = topic;
+function topicAsText(topic: TopicDetails, nowMs: number): string {
+  const { name, id, partitions, shortened } = topic;
   const factor = partitions.reduce((most, { replicas, addingReplicas }) => Math.max(most, replicas.length - addingReplicas.length), 0);
   const facts = [pluralize(partitions.length, 'partition'), `${pluralize(factor, 'replica')} each`, ...formatTotals(topic), `id ${id}`];
   const rows = partitions.map((partition) => [
@@ -85,7 +85,8 @@ function topicAsText(topic: TopicDetails): string {
     partitionNotes(partition).join('; '),
   ]);
   const headers = ['PARTITION', 'LEADER', 'REPLICAS', 'ISR', 'START-OFFSET', 'END-OFFSET', 'OFFSETS', 'SIZE', ''];
-  return `${name}: ${facts.join(', ')}\n${formatTable(headers, rows, '  ')}`;
+  const notice = shortened === undefined ? '' : `  ${describeShortening(name, shortened, nowMs)}.\n`;
+  return `${name}: ${facts.join(', ')}\n${notice}${formatTable(headers, rows, '  ')}`;
 }
 
 function partitionNotes(partition: TopicDetails['partitions'][number]): string[] {

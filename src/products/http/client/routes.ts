@@ -471,7 +471,7 @@ export type HangingTransaction = {
 
 export type HealthProblem = {
   /** `unknown` names something that could not be checked */
-  kind: 'no-controller' | 'offline-partitions' | 'below-min-isr' | 'broker-down' | 'disk-unwritable' | 'missing-records' | 'damaged-records' | 'offline-replicas' | 'backup-stale' | 'bucket-unusable' | 'under-replicated' | 'disk-slow' | 'disk-almost-full' | 'clock-jump' | 'not-voting' | 'possible-loss' | 'no-spare-voter' | 'shared-rack' | 'unbalanced' | 'backup-damaged' | 'certificate-expires' | 'group-behind' | 'old-client' | 'unknown';
+  kind: 'no-controller' | 'offline-partitions' | 'below-min-isr' | 'broker-down' | 'disk-unwritable' | 'missing-records' | 'damaged-records' | 'offline-replicas' | 'backup-stale' | 'bucket-unusable' | 'under-replicated' | 'disk-slow' | 'disk-almost-full' | 'clock-jump' | 'not-voting' | 'possible-loss' | 'size-limit' | 'no-spare-voter' | 'shared-rack' | 'unbalanced' | 'backup-damaged' | 'certificate-expires' | 'group-behind' | 'old-client' | 'unknown';
   level: 'ok' | 'warn' | 'fail';
   text: string;
   /** The consequences and the fix */
@@ -623,6 +623,14 @@ export type Topic = {
   latestOffsetSum?: Int64 | null;
   /** Size on disk, of one replica of each partition. `null` without DESCRIBE on the cluster, or while a partition is offline. Only with `totals=true` */
   bytes?: Int64 | null;
+  /** Present if `log.retention.total.size` has shortened the topic: the replica whose oldest record is the most recent. The timestamp is in milliseconds since 1970, or -1. Needs DESCRIBE on the cluster. Only with `totals=true` */
+  shortened?: {
+    topic: string;
+    partition: number;
+    broker: number;
+    startOffset: Int64;
+    oldestTimestamp: Int64;
+  };
 };
 
 export type NewTopicConfigEntry = {

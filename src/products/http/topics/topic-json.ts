@@ -29,6 +29,21 @@ export const Topic = Type.Object(
         'Size on disk, of one replica of each partition. `null` without DESCRIBE on the cluster, or while a partition is offline. Only with `totals=true`',
       ),
     ),
+    shortened: Type.Optional(
+      Type.Object(
+        {
+          topic: Type.String(),
+          partition: Type.Integer(),
+          broker: Type.Integer(),
+          startOffset: Int64,
+          oldestTimestamp: Int64,
+        },
+        {
+          description:
+            'Present if `log.retention.total.size` has shortened the topic: the replica whose oldest record is the most recent. The timestamp is in milliseconds since 1970, or -1. Needs DESCRIBE on the cluster. Only with `totals=true`',
+        },
+      ),
+    ),
   },
   { title: 'Topic' },
 );
@@ -45,5 +60,5 @@ export async function topicsWithTotals(topics: readonly ListedTopic[], { cluster
 }
 
 export function totalBytes(sizes: PartitionSizes, topic: string): bigint {
-  return [...(sizes.get(topic)?.values() ?? [])].reduce((sum, size) => sum + size, 0n);
+  return [...(sizes.get(topic)?.values() ?? [])].reduce((sum, size) => sum + size.bytes, 0n);
 }

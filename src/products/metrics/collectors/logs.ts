@@ -8,6 +8,24 @@ const logStartOffset = defineGauge('kafka_log_log_logstartoffset', 'replica', pa
 const logEndOffset = defineGauge('kafka_log_log_logendoffset', 'replica', partitionLabels, 'Log end offset of this replica.');
 const segmentCount = defineGauge('kafka_log_log_numlogsegments', 'replica', partitionLabels, 'Number of segments.');
 const topicSize = defineGauge('kafkalite_topic_log_size_bytes', 'broker', ['topic'], 'Total size of the topic on this broker.');
+const sizeLimit = defineGauge(
+  'kafkalite_log_size_limit_bytes',
+  'broker',
+  [],
+  'log.retention.total.size in bytes. Reported only while it is set.',
+);
+const protectedSize = defineGauge(
+  'kafkalite_log_size_protected_bytes',
+  'broker',
+  [],
+  'Bytes that log.retention.total.size may not delete: protected topics, and records that wait for followers or the backup.',
+);
+const shortenedAge = defineGauge(
+  'kafkalite_topic_shortened_age_seconds',
+  'broker',
+  ['topic'],
+  'Age of the oldest record, for each topic that log.retention.total.size has shortened on this broker. The lowest of its partitions.',
+);
 const offlineDirectoryCount = defineGauge(
   'kafka_log_logmanager_offlinelogdirectorycount',
   'broker',
@@ -58,6 +76,9 @@ export function logCollector(): Collector {
       logEndOffset,
       segmentCount,
       topicSize,
+      sizeLimit,
+      protectedSize,
+      shortenedAge,
       offlineDirectoryCount,
       freeDiskBytes,
       directoryState,
@@ -74,7 +95,7 @@ export function logCollector(): Collector {
 
 async function collectLogMetrics(scrape: ScrapeContext): Promise<void> {
   const { samples, includesPartitions } = scrape;
-  const { partitions, logDirectory } = scrape.telemetry.services;
+  const { clock, partitions, logDirectory } = scrape.telemetry.services;
   const isOffline = logDirectory.state === 'offline';
   samples.set(offlineDirectoryCount, isOffline ? 1 : 0);
   samples.addHistogram(fsyncDuration, logDirectory.syncTimes);
@@ -89,10 +110,18 @@ async function collectLogMetrics(scrape: ScrapeContext): Promise<void> {
   const freeSpace = isOffline ? null : logDirectory.monitor.status.freeBytes;
   if (freeSpace !== null) samples.set(freeDiskBytes, freeSpace);
   if (!isOffline) samples.set(directoryState, 1, logDirectory.monitor.state);
+  const { status } = logDirectory.retention;
+  if (status !== undefined) {
+    samples.set(sizeLimit, status.limitBytes);
+    samples.set(protectedSize, status.keptBytes);
+  }
+  const oldestTimestamps = new Map<string, number>();
   const sizes = new Map<string, number>();
   for (const { topic, index, log, logStartOffset: startOffset } of partitions.all()) {
     const bytes = log.segments.size;
     sizes.set(topic, (sizes.get(topic) ?? 0) + bytes);
+    const { shortening } = log;
+    if (shortening) oldestTimestamps.set(topic, Math.max(oldestTimestamps.get(topic) ?? -1, Number(shortening.oldestTimestamp)));
     if (includesPartitions) {
       samples.set(logSize, bytes, topic, index);
       samples.set(logStartOffset, startOffset, topic, index);
@@ -102,4 +131,6 @@ async function collectLogMetrics(scrape: ScrapeContext): Promise<void> {
     await scrape.scheduler.pause();
   }
   for (const [topic, bytes] of sizes) samples.set(topicSize, bytes, topic);
+  for (const [topic, timestamp] of oldestTimestamps)
+    samples.set(shortenedAge, timestamp < 0 ? Number.NaN : Math.max(0, clock.now() - timestamp) / 1000, topic);
 }

@@ -27,7 +27,8 @@ export const handleDescribeLogDirs = handler(
     const { totalBytes, freeBytes } = logDirectory.monitor.status;
     const isOffline = logDirectory.state === 'offline';
     const topics = new Map<string, TopicResponse & { partitions: TopicResponse['partitions'][number][] }>();
-    for (const { log, topic, index } of request.topics === null ? partitions.all() : findReplicas(request.topics, partitions)) {
+    const replicas = [...(request.topics === null ? partitions.all() : findReplicas(request.topics, partitions))];
+    for (const { log, topic, index } of replicas) {
       const found = getOrInsert(topics, topic, () => ({ name: topic, partitions: [] }));
       found.partitions.push({ partitionIndex: index, partitionSize: BigInt(log.segments.size), offsetLag: 0n, isFutureKey: false });
     }
@@ -44,6 +45,9 @@ export const handleDescribeLogDirs = handler(
           damagedRanges: replicaManager.repairs.list(),
           isCordoned: logDirectory.monitor.isCordoned,
           hasSlowDisk: image().brokers.get(nodeId)?.hasSlowDisk ?? false,
+          shortened: (request.topics?.length === 0 ? [...partitions.all()] : replicas).flatMap(({ topic, index, log: { shortening } }) =>
+            shortening === undefined ? [] : { topic, partition: index, ...shortening },
+          ),
           setAside: logDirectory.quarantine.items.map((item) => ({ ...item, bytes: BigInt(item.bytes), timeMs: BigInt(item.timeMs) })),
         },
       ],

@@ -72,6 +72,7 @@ class Coordinator {
       ),
       history: this.histories.describe('billing', 30),
       ...{ offlineReplicasOf: () => undefined, retentionOf: () => undefined, transactionOf: () => undefined, hasTransactions: () => true },
+      shorteningsOf: () => ({ leader: 1, replicas: [] }),
     });
   }
 }

@@ -36,7 +36,7 @@ function createHealth(image: MetadataImage, more: object = {}): LocalHealth {
     servers: [],
     raft: { committedVoters: [], silentVoters: [], isVoter: true },
     configs: { minInsyncReplicasWith: () => 2 },
-    logDirectory: { quarantine: { losses: [] }, retentionClock: {}, monitor: { state: 'ok' } },
+    logDirectory: { quarantine: { losses: [] }, retention: {}, retentionClock: {}, monitor: { state: 'ok' } },
     replicaManager: { partitions: { offline: new Map() }, repairs: { describe() {} }, describeRecordsMissingOnLeaders() {} },
     status: { findController: () => ({ state: 'found', id: 1 }) },
     clientProblems: { refusals: () => [] },
@@ -85,7 +85,12 @@ test('without a controller, the health report names the missing brokers, and sho
 });
 
 test('a full disk is reported as a single problem, with the description from the affected broker', () => {
-  const logDirectory = { quarantine: { losses: [] }, retentionClock: {}, monitor: { state: 'full', problem: 'the disk of /data is full' } };
+  const logDirectory = {
+    quarantine: { losses: [] },
+    retention: {},
+    retentionClock: {},
+    monitor: { state: 'full', problem: 'the disk of /data is full' },
+  };
 
   expect(createHealth(buildImage([], { full: [1, 2] }), { logDirectory }).trouble).toBe(
     'on broker 1, the disk of /data is full; broker 2 cannot store new records because its disk is full or hangs',

@@ -1,5 +1,5 @@
 import {
-  adviceOnDisk,
+  adviseOnDisk,
   areAllDirectoriesCordoned,
   type BrokerFacts,
   currentLayout,
@@ -106,8 +106,9 @@ export class LocalHealth {
     };
     const { state, problem } = logDirectory.monitor;
     const isKnownAsSlow = state === 'slow' && image().brokers.get(nodeId)?.hasSlowDisk;
-    if (logDirectory.state === 'offline') add('disk-unwritable', `${logDirectory.path} is offline`, adviceOnDisk['disk-unwritable']);
-    else if (state !== 'ok' && !isKnownAsSlow) add(kindOfDiskState[state], problem, adviceOnDisk[kindOfDiskState[state]]);
+    if (logDirectory.state === 'offline') add('disk-unwritable', `${logDirectory.path} is offline`, adviseOnDisk('disk-unwritable'));
+    else if (state !== 'ok' && !isKnownAsSlow) add(kindOfDiskState[state], problem, adviseOnDisk(kindOfDiskState[state]));
+    add('size-limit', logDirectory.retention.status?.problem, adviseOnDisk('size-limit'));
     const offline = replicaManager.partitions.offline.size;
     add(
       'offline-replicas',

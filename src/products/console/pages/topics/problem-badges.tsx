@@ -1,6 +1,8 @@
 import type { JSX } from 'preact';
+import { describeShortening } from '#text';
 import { useLacksController } from '../../connection/health.tsx';
 import { formatCountOf } from '../../format.ts';
+import type { Topic } from './types.ts';
 
 /** Says that partitions of a topic have no leader, or too few in-sync replicas. */
 export function ProblemBadges({
@@ -27,5 +29,15 @@ export function ProblemBadges({
         </span>
       )}
     </>
+  );
+}
+
+/** Says that log.retention.total.size has deleted the oldest records of a topic. */
+export function ShortenedBadge({ name, shortened }: Topic): JSX.Element | null {
+  if (shortened === undefined) return null;
+  return (
+    <span class="badge" title={describeShortening(name, shortened, Date.now())}>
+      Shortened
+    </span>
   );
 }

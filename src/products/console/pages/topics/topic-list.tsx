@@ -18,7 +18,7 @@ import { Rates } from '../../rates.ts';
 import { Link, navigate, pathOf, useParameter } from '../../router.tsx';
 import { useFeature, useMayChange } from '../../server.ts';
 import { FirstSteps } from './first-steps.tsx';
-import { ProblemBadges } from './problem-badges.tsx';
+import { ProblemBadges, ShortenedBadge } from './problem-badges.tsx';
 
 const CreateTopic = lazy(() => import('./dialogs/create-topic.tsx').then((module) => module.CreateTopic));
 
@@ -127,6 +127,7 @@ function TopicName({ topic }: { topic: Topic }): JSX.Element {
         <LongName name={name} />
       </Link>
       <ProblemBadges {...topic} />
+      <ShortenedBadge {...topic} />
     </span>
   );
 }

@@ -1,6 +1,7 @@
 import './topics.css';
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
+import { describeShortening } from '#text';
 import { api, isNotFound, useLoad } from '../../api.ts';
 import { lazy } from '../../components/lazy.tsx';
 import { isForbidden, LoadResult } from '../../components/load-result.tsx';
@@ -62,6 +63,7 @@ export function TopicPage({ topic, view }: { topic: string; view: string | undef
       </PageHeader>
       {result}
       <TopicFacts topic={topic} data={data} version={versions.facts} />
+      {data?.shortened && <p class="notice">The limit {describeShortening(topic, data.shortened, Date.now())}.</p>}
       <TopicDeadLetters topic={topic} />
       <Tabs
         label="Topic views"
