@@ -110,6 +110,7 @@ export { describeDecodingLimit } from './schemas/payload-tasks.ts';
 export { RecordDecoder, type SchemaAccess } from './schemas/record-decoder.ts';
 export { asGivenText, RecordEncoder, type SchemaChoice, SchemaMismatch } from './schemas/record-encoder.ts';
 export { readTopicContext, TopicContexts } from './schemas/topic-contexts.ts';
+export { BusyQueues } from './share/busy-queues.ts';
 export {
   acknowledgeClaim,
   type Claim,

@@ -121,7 +121,7 @@ export async function claimRecords(cluster: Cluster, options: ClaimOptions): Pro
 }
 
 /** Asks the leaders of the partitions for records, without waiting. Only the session of the claim stays open. */
-async function claimOnce(
+export async function claimOnce(
   cluster: Cluster,
   options: ClaimOptions,
   partitions: readonly SharedPartition[],

@@ -18,6 +18,11 @@ export interface Queue {
   readonly topics: readonly KnownTopic[];
 }
 
+/** Identifies a queue. The key changes if a topic is created again or gets more partitions. */
+export function keyOfQueue({ groupId, topics }: Queue): string {
+  return [...topics.map(({ id, partitions }) => `${id}:${partitions.length}`).sort(), groupId].join(' ');
+}
+
 /** Tells a worker to claim from these partitions. Resolves with false if they were empty. Never rejects. */
 type Worker = (partitions: readonly SharedPartition[]) => Promise<boolean>;
 
@@ -76,7 +81,7 @@ export class IdleWorkers {
 
   /** Returns undefined if too many other queues are watched. */
   #watch(queue: Queue): WatchedQueue | undefined {
-    const key = [...queue.topics.map(({ id, partitions }) => `${id}:${partitions.length}`).sort(), queue.groupId].join(' ');
+    const key = keyOfQueue(queue);
     const known = this.#queues.get(key);
     if (known !== undefined || this.#queues.size >= maxWatchedQueues || partitionsOf(queue.topics).length === 0) return known;
     const channel = this.#freeChannels.pop() ?? `watch-${this.#random.uuid()}`;

@@ -4,9 +4,7 @@ import {
   type Claim,
   type ClaimedRange,
   type ClaimedRecord,
-  claimRecords,
   type KnownTopic,
-  prepareShareGroup,
   type RecordDecoder,
   type RecordOutcome,
   readMetadata,
@@ -113,7 +111,7 @@ export const claimRoutes: readonly Route[] = [
       ),
     },
     async handle({ params, query: { topic: names, limit = defaultRecords, wait = 0, decode = true } }, context, _request, reply) {
-      const { cluster, clock, idleWorkers, closing } = context;
+      const { cluster, clock, busyQueues, idleWorkers, closing } = context;
       const groupId = (params as { group: string }).group;
       const cancelled = new AbortController();
       const cancel = () => cancelled.abort();
@@ -122,15 +120,12 @@ export const claimRoutes: readonly Route[] = [
       onResponseEnd(reply.raw, cancel);
       const claimed = await asRepeatable(async () => {
         const topics = await findTopics(names, context);
-        const deadline = clock.monotonic() + Math.min(parseWait(wait), maxWaitMs);
-        const topicNames = topics.map(({ name }) => name);
-        await prepareShareGroup(cluster, groupId, random.uuid(), topicNames, deadline - clock.monotonic());
-        return claimRecords(cluster, {
+        return busyQueues.claim(cluster, {
           groupId,
           memberId: random.uuid(),
           topics,
           limits: { records: limit, bytes: maxFetchBytes },
-          waitMs: Math.max(0, deadline - clock.monotonic()),
+          waitMs: Math.min(parseWait(wait), maxWaitMs),
           random,
           idleWorkers,
           signal: cancelled.signal,

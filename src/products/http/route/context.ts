@@ -1,4 +1,4 @@
-import type { Cluster, IdleWorkers, KnownTopic } from '#client';
+import type { BusyQueues, Cluster, IdleWorkers, KnownTopic } from '#client';
 import type { Metrics } from '#metrics';
 import type { Clock, Logger } from '#platform';
 import type { AclOperation, Resource } from '#protocol';
@@ -37,6 +37,7 @@ export interface RouteContext {
   readonly tails: TopicTails;
   /** The claim requests that wait for records. */
   readonly idleWorkers: IdleWorkers;
+  readonly busyQueues: BusyQueues;
   readonly retryTimeouts: RetryTimeouts;
   /** Maximum time that a request waits until the cluster is ready. */
   readonly readyWaitMs: number;

@@ -1,7 +1,7 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { type Cluster, ClusterWithTimeouts, IdleWorkers } from '#client';
+import { BusyQueues, type Cluster, ClusterWithTimeouts, IdleWorkers } from '#client';
 import type { Metrics } from '#metrics';
 import { type Address, type Clock, type Logger, SystemRandom } from '#platform';
 import { type CallerIdentity, connectionOf, type LiveLogin, MemoryBudget } from '#transport';
@@ -83,6 +83,7 @@ function createContextFactory(
   const parsing = new Semaphore(1);
   const { broker } = backend;
   const decodedMemory = new DecodedMemory(memory);
+  const busyQueues = new BusyQueues();
   const waitingProbes = new WaitingProbes();
   const registries = new Registries(broker, options.access?.schemaRegistry);
   const metrics = createLazyMetrics(broker, { http: times, clock, log });
@@ -119,6 +120,7 @@ function createContextFactory(
       producer,
       tails,
       idleWorkers,
+      busyQueues,
       retryTimeouts,
       readyWaitMs,
       closing,
