@@ -224,6 +224,20 @@ describe('interactive consumer', () => {
     expect(consumer.errors).toBe('');
   });
 
+  test('the consumer prints a backlog of 2,500 messages in order, with a few fetches', async () => {
+    const messages = Array.from({ length: 2_500 }, (_, index) => (index % 7 === 0 ? null : `größe ${index}`));
+    for (let start = 0; start < messages.length; start += 500) appendMessages(...messages.slice(start, start + 500));
+    let fetches = 0;
+    backend.intercept = ({ api }) => void (api === 'Fetch' && fetches++);
+    const consumer = startClient('consumer');
+
+    consumer.type('test\n1\n');
+    await consumer.until('[Offset 2499] ');
+
+    expect(consumer.output.match(/\[Offset.*/g)).toEqual(messages.map((text, offset) => `[Offset ${offset}] ${text ?? ''}`));
+    expect(fetches).toBeLessThan(100);
+  });
+
   test('the consumer works on a terminal and stops on Ctrl-C', async () => {
     appendMessages('Hello World');
     const consumer = startClient('consumer', runMainInTerminal);

@@ -27,9 +27,14 @@ export type ConsumeResult =
   | { outcome: 'retriable'; reason: string }
   | { outcome: 'rejected'; status: number; reason: string };
 
+/** Messages that were read in advance, by offset. A tombstone is null. */
+export type MessagePage = ReadonlyMap<number, string | null>;
+
+const maxPageMessages = 1_000;
+
 /**
- * Client for the HTTP routes /metadata, /produce and /consume. Every broker serves these routes for all partitions. If a broker is down,
- * the client uses another broker.
+ * Client for the HTTP routes /metadata, /produce and /consume, and for pages of records. Every broker serves these routes for all
+ * partitions. If a broker is down, the client uses another broker.
  */
 export class ClusterClient {
   readonly #http: BrokerHttp;
@@ -112,6 +117,20 @@ export class ClusterClient {
     if (response.status === 404 && typeof nextOffset === 'number') return { outcome: 'skipped', nextOffset, reason: errorReason(response) };
     if (response.status >= 500 || response.status === 429) return { outcome: 'retriable', reason: errorReason(response) };
     return { outcome: 'rejected', status: response.status, reason: errorReason(response) };
+  }
+
+  /** Reads the next messages from an offset on, in one request. Returns none after an error, which {@link consume} then explains. */
+  async readPage(topic: string, { partition, broker }: PartitionLeader, offset: number): Promise<MessagePage> {
+    const query = `partition=${partition}&offset=${offset}&limit=${maxPageMessages}&value=base64`;
+    const path = `/v1/topics/${encodeURIComponent(topic)}/records?${query}`;
+    try {
+      const { body } = await this.#sendToAny(this.#leaderFirst(broker), (address) => this.#http.get(address, path));
+      const { records = [] } = (body ?? {}) as { records?: { offset: number; value: { base64: string } | null }[] };
+      return new Map(records.map(({ offset, value }) => [offset, value && Buffer.from(value.base64, 'base64').toString()]));
+    } catch (error) {
+      if (!(error instanceof NoResponseError)) throw error;
+      return new Map();
+    }
   }
 
   close(): void {

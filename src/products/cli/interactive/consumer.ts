@@ -3,7 +3,7 @@ import { asSentence } from '#protocol';
 import { CliError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { choosePartition } from './choose-partition.ts';
-import type { ClusterClient } from './cluster-client.ts';
+import type { ClusterClient, ConsumeResult, MessagePage } from './cluster-client.ts';
 import type { InteractiveSession } from './interactive-session.ts';
 
 /** Delay between polls at the log end offset. It grows with each poll without new messages. */
@@ -20,8 +20,12 @@ export async function interactiveConsumer(session: InteractiveSession, client: C
   const { topic, leader } = choice;
   const backoff = new Backoff(pollDelays);
   let isDown = false;
+  let page: MessagePage = new Map();
+  let pageEnd = 0;
   for (let offset = 0; ; ) {
-    const consumed = await client.consume(topic, leader, offset);
+    // Use /consume for each offset that the page lacks, because that route says why an offset has no message.
+    const message = page.get(offset);
+    const consumed: ConsumeResult = message === undefined ? await client.consume(topic, leader, offset) : { outcome: 'message', message };
     if (consumed.outcome === 'rejected') {
       throw new CliError(consumed.reason, consumed.status === 404 ? exitCodes.notFound : exitCodes.failed);
     }
@@ -36,6 +40,9 @@ export async function interactiveConsumer(session: InteractiveSession, client: C
       await session.printLine(`[Offset ${offset}] ${consumed.message ?? ''}`);
       offset++;
       backoff.reset();
+      if (offset < pageEnd) continue;
+      page = await client.readPage(topic, leader, offset);
+      pageEnd = Math.max(offset, ...page.keys()) + 1;
     } else if (consumed.outcome === 'skipped') {
       session.printNotice(consumed.reason);
       offset = consumed.nextOffset;
