@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { NetworkError, SecurityError } from '#platform';
 import type { ErrorName } from '#protocol';
+import type { ReadBatch } from '../committed-records.ts';
 import type { KnownTopic } from '../metadata.ts';
 import { readMetadata } from '../read-metadata.ts';
 import { FakeCluster } from '../testing.ts';
@@ -35,6 +36,26 @@ test('a reader returns exactly the requested offsets, even if they start and end
 
   expect(read.filter((each) => each.startsWith('0'))).toEqual(['0/1', '0/2', '0/3', '0/4']);
   expect(read.filter((each) => each.startsWith('1'))).toEqual(['1/4', '1/5']);
+});
+
+test.each([
+  { name: 'only the records with its text', last: Buffer.from('milk'), expected: ['green TEA', 'tea'] },
+  { name: 'a batch that may have a schema', last: Buffer.from([0, 0, 0, 0, 1, 2]), expected: ['green TEA', 'tea', '\0\0\0'] },
+  { name: 'a batch that is too large to search', last: Buffer.alloc(17 * 1024 * 1024, 'x'), expected: ['green TEA', 'tea', 'xxx'] },
+])('a reader with a filter delivers $name', async ({ last, expected }) => {
+  for (const values of [['tea', 'milk', 'green TEA', 'milk'], ['tea', last], ['tea']])
+    cluster.append('orders', 0, { records: values.map((value) => ({ value: Buffer.from(value) })), compression: 'zstd' });
+  let end = 0n;
+  const deliver = (_: number, { records, nextOffset }: ReadBatch) => {
+    read.push(...records.map(({ value }) => value!.toString('utf8', 0, value!.length === last.length ? 3 : undefined)));
+    end = nextOffset;
+    return undefined;
+  };
+  const ranges = [{ partition: 0, from: 7n, until: 12n }];
+
+  await new TopicReader({ cluster, topic, ranges, isolation: 'read_committed', filter: { contains: ['tea'] }, deliver, note() {} }).run();
+
+  expect({ read, end }).toEqual({ read: expected, end: 12n });
 });
 
 test('after a leader election or a lost connection, a reader continues without reading a record twice', async () => {

@@ -1,8 +1,10 @@
 import type { Cluster } from '../cluster.ts';
-import { decodeBatches, type ReadBatch } from '../committed-records.ts';
+import { type DecodeOptions, decodeBatches, maxDecompressedBytesOf, type ReadBatch } from '../committed-records.ts';
+import type { FilterQuery } from '../filter/record-filter.ts';
 import type { Isolation } from '../list-offsets.ts';
 import type { KnownTopic } from '../metadata.ts';
 import { ProblemReporter } from '../problem-reporter.ts';
+import { searchBatches } from '../thread/search-batches.ts';
 import { FetchLoops } from './fetch-loops.ts';
 import { describeGap, type FetchedPartition, type LogPosition, positionAfterFetch, type ReadOutcome } from './partition-reader.ts';
 
@@ -14,6 +16,10 @@ export const consumerSettings = {
   timeoutMs: 10_000,
   channel: 'read',
 };
+
+const maxOffset = 2n ** 63n - 1n;
+/** Maximum number of records that one search of fetched batches selects. */
+const maxCandidates = 100_000;
 
 /** Offsets to read from one partition. */
 export interface ReadRange {
@@ -28,6 +34,8 @@ export interface TopicReaderOptions {
   readonly topic: KnownTopic;
   readonly ranges: readonly ReadRange[];
   readonly isolation: Isolation;
+  /** Lets the reader skip records that cannot match, without decoding them. The caller must still filter the delivered records. */
+  readonly filter?: FilterQuery | undefined;
   /** Called for each batch in offset order, even if the batch has no records. The next call follows when the returned promise resolves. */
   deliver(partition: number, batch: ReadBatch): Promise<void> | undefined;
   note(line: string): void;
@@ -131,7 +139,7 @@ export class TopicReader {
       // Repeat until all fetched batches are decoded, because one call of `decodeBatches` may return only a part. The next fetch has
       // already started at the offset after these batches.
       for (let offset = from; until === undefined || offset < until; ) {
-        const batches = await decodeBatches(this.#options.cluster, fetched, offset, { end: until });
+        const batches = await decodeBatches(this.#options.cluster, fetched, offset, this.#select(fetched, offset, until));
         if (batches.length === 0) break;
         for (const batch of batches) {
           if (this.#stopping.signal.aborted) return;
@@ -140,6 +148,17 @@ export class TopicReader {
         }
       }
     }
+  }
+
+  /** Selects the next records to decode. */
+  #select({ records, abortedTransactions }: FetchedPartition, offset: bigint, until: bigint | undefined): DecodeOptions {
+    const { cluster, filter } = this.#options;
+    if (filter === undefined || records === null) return { end: until };
+    const limits = { end: until ?? maxOffset, limit: maxCandidates, maxBytes: maxDecompressedBytesOf(cluster.decompression) };
+    const search = { batches: records, aborted: abortedTransactions ?? [], filter, offset, findsCandidates: true };
+    const { matches, end } = searchBatches({ ...search, ...limits });
+    // Decode all records if the search has made no progress, because a batch is too large for it.
+    return end > offset ? { wanted: matches, end: end < limits.end ? end : until } : { end: until };
   }
 }
 

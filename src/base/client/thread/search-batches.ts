@@ -29,6 +29,8 @@ export interface BatchSearch {
   readonly maxBytes: number;
   /** The schemas with which to decode records. Undefined to search the bytes of all records. */
   readonly schemas?: readonly SearchSchema[] | undefined;
+  /** Whether to return all records that may match, with or without their schemas. No record is decoded, and the caller applies the filter. */
+  readonly findsCandidates?: boolean;
 }
 
 export interface SearchResult {
@@ -55,6 +57,7 @@ export function searchBatches(search: BatchSearch, decoder?: SearchDecoder): Sea
     batchesIn(Buffer.from(batches.buffer, batches.byteOffset, batches.length)),
     aborted,
   )) {
+    if (batch.lastOffset < search.offset) continue;
     if (isReadable && batch.baseOffset < end) searchBatch(batch, { ...search, filter, decoder }, result);
     if (result.tooLarge !== undefined || result.matches.length === limit || result.isPaused) break;
     result.end = batch.lastOffset + 1n;
@@ -87,20 +90,23 @@ function searchBatch(batch: RecordBatch, search: PreparedSearch, result: SearchR
 }
 
 /** Searches the raw bytes of the whole batch for the filter's required text, and decodes only the records that contain it. */
-function* findMatches(reader: RecordReader, { filter, decoder, offset, limit }: PreparedSearch, result: SearchResult): Steps<void> {
+function* findMatches(reader: RecordReader, search: PreparedSearch, result: SearchResult): Steps<void> {
+  const { filter, decoder, offset, limit, findsCandidates = false } = search;
   const bytes = yield* reader.content.readAll();
   const start = reader.content.at;
-  const decodes = decoder !== undefined && mayNameSchemas(bytes);
-  const find = decodes ? everyPosition : createFinder(filter, bytes);
+  const mayBeEncoded = (decoder !== undefined || findsCandidates) && mayNameSchemas(bytes);
+  const decodes = decoder !== undefined && mayBeEncoded;
+  const find = mayBeEncoded ? everyPosition : createFinder(filter, bytes);
   for (let found = find(0); found < bytes.length && (yield* reader.next()); ) {
     if (reader.end - start <= found) continue;
     found = find(reader.end - start);
-    if (reader.offset < offset) continue;
-    const record = yield* reader.decode();
-    const isMatch = filter.matches(record, decodes ? decoder.decode(record) : undefined);
-    if (isMatch) result.matches.push({ firstOffset: record.offset, lastOffset: record.offset });
+    const { offset: current } = reader;
+    if (current < offset) continue;
+    const record = findsCandidates ? undefined : yield* reader.decode();
+    const isMatch = record === undefined || filter.matches(record, decodes ? decoder.decode(record) : undefined);
+    if (isMatch) result.matches.push({ firstOffset: current, lastOffset: current });
     if (decodes && decoder.isOverdue) result.isPaused = true;
-    if (isMatch || result.isPaused) result.end = record.offset + 1n;
+    if (isMatch || result.isPaused) result.end = current + 1n;
     if (result.matches.length === limit || result.isPaused) return;
   }
 }

@@ -111,7 +111,15 @@ async function consumeRanges(
     progress.at(plan.count === undefined ? offsets : plan.count - remaining);
     return sink.isFull || isFollowing ? sink.flush() : undefined;
   };
-  const reader = new TopicReader({ cluster, topic, ranges, isolation: plan.isolation, deliver, note: printNotice });
+  const reader = new TopicReader({
+    cluster,
+    topic,
+    ranges,
+    isolation: plan.isolation,
+    filter: plan.filter?.query,
+    deliver,
+    note: printNotice,
+  });
   output.begin(sink);
   const explainSilence = () => {
     if (offsets === 0) printNotice(`Waiting for new records of ${topic.name}. Press Ctrl-C to stop.`);
