@@ -15,7 +15,7 @@ import {
 } from '#client';
 import { KafkaError } from '#protocol';
 import { type PositionSpec, pluralize } from '#text';
-import { shortText } from '#util';
+import { Heap, shortText } from '#util';
 import type { DirectCluster } from './direct-cluster.ts';
 import { untilMarkersWritten } from './ending-transactions.ts';
 import { type ReadRecord, readRecord } from './record.ts';
@@ -159,25 +159,15 @@ function formatRecord({ partition, offset, key, value }: ReadRecord): string {
 
 /** Merges the partitions by timestamp. The order within each partition is preserved. */
 function sortByTimestamp(records: readonly ReadRecord[]): ReadRecord[] {
-  const byPartition = [...Map.groupBy(records, ({ partition }) => partition).values()].map((partitionRecords) => ({
-    partitionRecords,
-    next: 0,
-  }));
+  const queues = new Heap<{ readonly records: readonly ReadRecord[]; next: number }>((a, b) => {
+    const [first, second] = [a.records[a.next]!, b.records[b.next]!];
+    return (first.timestamp - second.timestamp || first.partition - second.partition) < 0;
+  });
+  for (const group of Map.groupBy(records, ({ partition }) => partition).values()) queues.push({ records: group, next: 0 });
   const merged: ReadRecord[] = [];
-  while (merged.length < records.length) {
-    let first: (typeof byPartition)[number] | undefined;
-    for (const queue of byPartition) {
-      const candidate = queue.partitionRecords[queue.next];
-      if (candidate === undefined) continue;
-      const best = first?.partitionRecords[first.next];
-      if (
-        best === undefined ||
-        candidate.timestamp < best.timestamp ||
-        (candidate.timestamp === best.timestamp && candidate.partition < best.partition)
-      )
-        first = queue;
-    }
-    merged.push(first!.partitionRecords[first!.next++]!);
+  for (let queue = queues.pop(); queue !== undefined; queue = queues.pop()) {
+    merged.push(queue.records[queue.next++]!);
+    if (queue.next < queue.records.length) queues.push(queue);
   }
   return merged;
 }
