@@ -14,7 +14,7 @@ import { readPlan } from './plan/plan-file.ts';
 
 const usage = `npm run simulate -- [options]
   --workload KIND        what the clients do: records (default), transactions, groups, queues, storage, operations, schemas, backup, careless,
-                         redeploy or small-servers. With --seeds, all runs each of them in turn
+                         redeploy, small-servers or size-limit. With --seeds, all runs each of them in turn
   --disk SYSTEM          whose rules the disks follow: linux, windows or macos (default: the seed chooses)
   --seeds N              run N seeds (default 100)
   --hours H              run seeds for H hours

@@ -20,6 +20,7 @@ import { QueuesWorkload } from './workloads/queues-workload.ts';
 import { RecordsWorkload } from './workloads/records-workload.ts';
 import type { ClientOptions, RunningWorkload, WorkloadContext } from './workloads/running-workload.ts';
 import { SchemasWorkload } from './workloads/schemas-workload.ts';
+import { SizeLimitWorkload } from './workloads/size-limit-workload.ts';
 import { SmallServersWorkload } from './workloads/small-servers-workload.ts';
 import { TransactionsWorkload } from './workloads/transactions-workload.ts';
 
@@ -163,6 +164,8 @@ export class PlanRun {
         return new SchemasWorkload(context);
       case 'backup':
         return new BackupWorkload(context, this.#checkers, this.#bucket!);
+      case 'size-limit':
+        return new SizeLimitWorkload(context, this.#checkers, this.#bucket);
       case 'transactions':
         return new TransactionsWorkload(context);
       case 'groups':

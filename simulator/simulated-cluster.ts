@@ -257,7 +257,7 @@ export class SimulatedCluster {
     const platform = { ...node.platform, log, ...(memoryBytes === undefined ? {} : { memoryBytes }) };
     member.processId = node.processId;
     this.#byProcess.set(node.processId!, member);
-    const properties = new Map(Object.entries(this.#options.properties ?? {}));
+    const properties = new Map(Object.entries({ ...this.#options.properties, ...this.#options.brokers[member.nodeId - 1]!.properties }));
     if (member.rack !== null) properties.set('broker.rack', member.rack);
     Broker.start({
       platform,

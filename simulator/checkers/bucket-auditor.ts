@@ -38,6 +38,11 @@ export class BucketAuditor {
     server.onWritten = (name, previous) => void this.#handleWrite(name, previous);
   }
 
+  /** The highest offset that the bucket has ever had of a partition. */
+  uploadedEndOf(log: { readonly topicId: string; readonly partition: number }): bigint {
+    return this.#uploadedEnds.get(partitionKey(log)) ?? 0n;
+  }
+
   /** Reads all restore points that have not expired again. */
   async checkRetainedPoints(): Promise<void> {
     const source = await this.#open();
@@ -107,7 +112,7 @@ export class BucketAuditor {
         // Reading the state of an unused log would create it.
         if (log.logEndOffset === 0n) continue;
         const { cleanedOffset = 0n } = (log as PartitionLog).compaction;
-        const uploaded = this.#uploadedEnds.get(partitionKey({ topicId, partition: index })) ?? 0n;
+        const uploaded = this.uploadedEndOf({ topicId, partition: index });
         if (cleanedOffset > uploaded && cleanedOffset > log.logStartOffset)
           throw new Violation('B4', `${name} has compacted ${log.name} up to offset ${cleanedOffset}, but the bucket ended at ${uploaded}`);
       }

@@ -34,7 +34,9 @@ const setOperation = 0;
  * Administrative actions on one topic, without retries. If an action gets no response, the final checks accept the topic with and without
  * the change.
  */
-export const topicActions: Readonly<Record<Exclude<AdminAction, 'delete-topic' | 'create-anew' | 'create-again'>, TopicAction>> = {
+export const topicActions: Readonly<
+  Record<Exclude<AdminAction, 'delete-topic' | 'create-anew' | 'create-again' | 'alter-total-size'>, TopicAction>
+> = {
   async 'delete-records'({ name }, { client, history }) {
     const found = await client.findTopic(name);
     const partition = client.random.below(found?.partitions.length ?? 1);
@@ -80,23 +82,30 @@ export const topicActions: Readonly<Record<Exclude<AdminAction, 'delete-topic' |
     await alterConfig(client, name, 'cleanup.policy', policy);
   },
 
-  async reassign({ name, replicationFactor }, { client, brokers }) {
-    const found = await client.findTopic(name);
-    if (found === undefined) return;
-    const partitionIndex = client.random.below(found.partitions.length);
-    const ids = Array.from({ length: brokers }, (_, index) => index + 1);
-    const replicas = Array.from({ length: replicationFactor }, () => ids.splice(client.random.below(ids.length), 1)[0]!);
-    await client.send(client.chooseBroker(), alterPartitionReassignments, {
-      timeoutMs: requestTimeoutMs,
-      topics: [{ name, partitions: [{ partitionIndex, replicas: client.random.below(5) === 0 ? null : replicas }] }],
-    });
-  },
-
+  reassign: (topic, { client, brokers }) => reassignPartition(client, topic, brokers),
   'elect-preferred': ({ name }, { client }) => electPartitionLeaders(client, name, 0),
   'elect-unclean': ({ name }, { client }) => electPartitionLeaders(client, name, 1),
 };
 
-async function alterConfig(client: SimulatedClient, topic: string, name: string, value: string): Promise<void> {
+/** Moves a random partition to random brokers, or sometimes cancels its move. */
+export async function reassignPartition(
+  client: SimulatedClient,
+  { name, replicationFactor }: Pick<AdministeredTopic, 'name' | 'replicationFactor'>,
+  brokers: number,
+): Promise<void> {
+  const found = await client.findTopic(name);
+  if (found === undefined) return;
+  const partitionIndex = client.random.below(found.partitions.length);
+  const ids = Array.from({ length: brokers }, (_, index) => index + 1);
+  const replicas = Array.from({ length: replicationFactor }, () => ids.splice(client.random.below(ids.length), 1)[0]!);
+  await client.send(client.chooseBroker(), alterPartitionReassignments, {
+    timeoutMs: requestTimeoutMs,
+    topics: [{ name, partitions: [{ partitionIndex, replicas: client.random.below(5) === 0 ? null : replicas }] }],
+  });
+}
+
+/** Sets a config of a topic, without retries. */
+export async function alterConfig(client: SimulatedClient, topic: string, name: string, value: string): Promise<void> {
   await client.send(client.chooseBroker(), incrementalAlterConfigs, {
     resources: [{ resourceType: topicResourceType, resourceName: topic, configs: [{ name, configOperation: setOperation, value }] }],
     validateOnly: false,

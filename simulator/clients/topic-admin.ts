@@ -98,6 +98,7 @@ export class TopicAdmin {
     if (action === 'delete-topic') return this.#deleteTopic();
     if (action === 'create-again') return this.#createExistingTopic();
     if (action === 'create-anew') return this.#recreateDeletedTopic();
+    if (action === 'alter-total-size') throw new Error(`only the size-limit workload has the action ${action}`);
     const living = this.#existingTopics();
     if (living.length === 0) return;
     await topicActions[action](this.#client.chooseOne(living), { client: this.#client, history: this.#history, brokers: this.#brokers });

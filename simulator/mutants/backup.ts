@@ -95,12 +95,12 @@ function pretendUploaded(policy: 'compact' | 'delete', pretended: Partial<NonNul
     PartitionLog.prototype,
     'applyRetention',
     (applyRetention) =>
-      function (this: PartitionLog, now: number) {
+      function (this: PartitionLog, ...parameters: unknown[]) {
         let { uploaded } = this;
         const set = (announced: typeof uploaded) => (uploaded = announced);
         if (this.config.cleanupPolicy.includes(policy))
           Object.defineProperty(this, 'uploaded', { get: () => uploaded && { ...uploaded, ...pretended }, set });
-        return applyRetention.call(this, now);
+        return applyRetention.apply(this, parameters);
       },
   );
 }

@@ -14,6 +14,7 @@ import { redeployMutants } from './redeploy.ts';
 import { replicationMutants } from './replication.ts';
 import { responseMutants } from './responses.ts';
 import { schemasMutants } from './schemas.ts';
+import { sizeLimitMutants } from './size-limit.ts';
 import { storageMutants } from './storage.ts';
 import { transactionMutants } from './transactions.ts';
 
@@ -38,6 +39,7 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   ...operationsMutants,
   ...schemasMutants,
   ...backupMutants,
+  ...sizeLimitMutants,
   ...carelessMutants,
   ...redeployMutants,
 };

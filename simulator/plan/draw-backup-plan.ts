@@ -32,11 +32,17 @@ const faultKinds: readonly TimedFaultKind[] = [
 ];
 const firstFaultMs = 700;
 
-/** Generates a random plan for the backup workload. With its limits, the bucket merges, expires and deletes objects every second. */
-export function drawBackupPlan(seed: number): Plan {
+/**
+ * Generates a random plan for the backup workload. With its limits, the bucket merges, expires and deletes objects every second.
+ * @param size the number of brokers. Default: 1 or 3
+ */
+export function drawBackupPlan(seed: number, size?: number): Plan {
   const randomFor = (name: string) => new SeededRandom(seed).fork(`plan of backup ${name}`);
   const topologyRandom = randomFor('topology');
-  const brokers = Array.from({ length: topologyRandom.chance(0.45) ? 1 : 3 }, () => ({ rack: null, startMs: topologyRandom.below(100) }));
+  const brokers = Array.from({ length: size ?? (topologyRandom.chance(0.45) ? 1 : 3) }, () => ({
+    rack: null,
+    startMs: topologyRandom.below(100),
+  }));
   const names = brokerNames({ topology: { brokers } });
   const random = randomFor('faults');
   const forMs = 2000 + random.below(2000);

@@ -8,6 +8,7 @@ import { drawCoordinatorPlan } from './draw-coordinator-plan.ts';
 import { drawOperationsPlan } from './draw-operations-plan.ts';
 import { drawRedeployPlan } from './draw-redeploy-plan.ts';
 import { drawSchemasPlan } from './draw-schemas-plan.ts';
+import { drawSizeLimitPlan } from './draw-size-limit-plan.ts';
 import { drawSmallServersPlan } from './draw-small-servers-plan.ts';
 import { drawStoragePlan } from './draw-storage-plan.ts';
 import {
@@ -57,6 +58,7 @@ function drawPlanOfKind(seed: number, kind: WorkloadKind): Plan {
   if (kind === 'redeploy') return drawRedeployPlan(seed);
   if (kind === 'careless') return drawCarelessPlan(seed);
   if (kind === 'small-servers') return drawSmallServersPlan(seed);
+  if (kind === 'size-limit') return drawSizeLimitPlan(seed);
   if (kind !== 'records') return drawCoordinatorPlan(seed, kind);
   const randomFor = (name: string) => new SeededRandom(seed).fork(`plan ${name}`);
   const topology = drawTopology(randomFor('topology'));

@@ -32,6 +32,8 @@ export interface BrokerPlan {
   readonly rack: string | null;
   /** The virtual time at which the broker first starts. Null for a spare host, on which the operator may add a broker. */
   readonly startMs: number | null;
+  /** The properties of this broker, in addition to those of the {@link Configuration}. */
+  readonly properties?: Readonly<Record<string, string>>;
 }
 
 export interface Configuration {
@@ -78,6 +80,7 @@ export interface SmallServer {
  * `backup`: clients write, copy and delete records, while the cluster uploads them to a bucket. `careless`: clients write, while an
  * operator grows, restores and damages the cluster without looking. `redeploy`: that operator with a bucket.
  * `small-servers`: an operator does ordinary work on many partitions and slow hosts, whose disks sometimes pause.
+ * `size-limit`: clients write more than log.retention.total.size allows, and an administrator changes that limit.
  */
 export const workloadKinds = [
   'records',
@@ -91,6 +94,7 @@ export const workloadKinds = [
   'careless',
   'redeploy',
   'small-servers',
+  'size-limit',
 ] as const;
 export type WorkloadKind = (typeof workloadKinds)[number];
 
@@ -233,7 +237,7 @@ export const adminActions = [
   'elect-preferred',
   'elect-unclean',
 ] as const;
-export type AdminAction = (typeof adminActions)[number] | 'alter-cleanup-policy';
+export type AdminAction = (typeof adminActions)[number] | 'alter-cleanup-policy' | 'alter-total-size';
 
 /** The host names of a plan's brokers, in order. */
 export function brokerNames(plan: Pick<Plan, 'topology'>): string[] {
