@@ -139,6 +139,7 @@ test.each([
   { what: 'records that wait for the backup', options: { hasBucket: true } },
 ] as const)('the limit keeps $what and a small topic, and warns early', async ({ config, options, commits }) => {
   const { directory, create, write, world, lines } = await start(options);
+  await world.clock.advance(30_000);
   directory.retention.setTotalSize({ bytes: 10 * mib });
   const [busy, quiet] = [await create('busy', { segmentBytes: mib, ...config }), await create('quiet', { segmentBytes: mib / 8 })];
   await write(quiet, 0.25);
@@ -149,6 +150,20 @@ test.each([
   await write(busy, 5, { commits });
 
   expect([busy.logStartOffset, quiet.logStartOffset]).toEqual([0n, 0n]);
+});
+
+test('a broker that restarts at its limit does not warn before it can know what is in the bucket', async () => {
+  const first = await start();
+  await first.write(await first.create('busy', { segmentBytes: mib }), 9);
+  await first.directory.close();
+  const { directory, world, settle } = await start({ hasBucket: true }, first.world);
+
+  directory.retention.setTotalSize({ bytes: 10 * mib });
+  await settle();
+  expect(directory.retention.status).toMatchObject({ limitBytes: 10 * mib, problem: undefined });
+
+  await world.clock.advance(35_000);
+  expect(directory.retention.status?.problem).toMatch(/has too little to delete/);
 });
 
 test('a limit above the space of the disk causes a warning', async () => {

@@ -13,6 +13,8 @@ const parallelDeletions = 32;
 const warningShare = 0.8;
 /** The broker also warns when all logs together exceed the limit by this factor. */
 const toleratedExcess = 1.1;
+/** After a start, a log needs some time to learn its high watermark, and how much of it is in the bucket. All records seem to wait. */
+const startupMs = 30_000;
 
 /** log.retention.total.size: a size, or a share of the disk from 0 to 1. */
 type TotalSize = { readonly bytes: number } | { readonly shareOfDisk: number };
@@ -45,6 +47,8 @@ export class DirectoryRetention implements SizeLimits {
   readonly #host: DirectoryRetentionOptions['host'];
   readonly #sizeCheck = new SingleFlight(() => this.#applySizeLimits());
   #isRunning = false;
+  /** Monotonic time of {@link start}. */
+  #startedAt = Number.NEGATIVE_INFINITY;
   #totalSize: TotalSize | undefined;
   #status: TotalSizeStatus | undefined;
 
@@ -79,6 +83,7 @@ export class DirectoryRetention implements SizeLimits {
   /** From now on, size limits apply without a call of {@link applyToAll}. */
   start(): void {
     this.#isRunning = true;
+    this.#startedAt = this.#host.clock.monotonic();
     void this.check();
   }
 
@@ -143,10 +148,11 @@ export class DirectoryRetention implements SizeLimits {
   #measure(): TotalSizeStatus | undefined {
     const limitBytes = this.totalBytes;
     if (limitBytes === undefined) return undefined;
+    const isStarting = this.#host.clock.monotonic() < this.#startedAt + startupMs;
     let [usedBytes, keptBytes] = [0, 0];
     for (const log of this.#options.logs) {
       usedBytes += log.retainedBytes;
-      keptBytes += log.keptBytes;
+      if (!(isStarting && log.isShortenable)) keptBytes += log.keptBytes;
     }
     return { limitBytes, usedBytes, keptBytes, problem: this.#findProblem(limitBytes, usedBytes, keptBytes) };
   }
