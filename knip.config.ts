@@ -9,7 +9,7 @@ export default {
     '**/*.test.ts',
     // The package.
     'src/index.ts',
-    'src/products/{http/client/index,embed/{jest,jest-cluster,jest-teardown,node-test,vitest}}.ts',
+    'src/products/{http/client/index,embed/runners/{jest,jest-cluster,jest-teardown,node-test,vitest}}.ts',
     'src/products/console/main.tsx',
     'packaging/{audit-bundle,load-program,maven-resources,publish-release,real-globals,write-python-project}.ts',
     'src/base/platform/node/optimizations/real-timers.ts', // bundle.ts gives its exports to the libraries

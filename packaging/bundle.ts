@@ -14,10 +14,10 @@ export const entryPoints = {
   main: 'src/main.ts',
   index: 'src/index.ts',
   http: 'src/products/http/client/index.ts',
-  vitest: 'src/products/embed/vitest.ts',
-  jest: 'src/products/embed/jest.ts',
-  'jest-teardown': 'src/products/embed/jest-teardown.ts',
-  'node-test': 'src/products/embed/node-test.ts',
+  vitest: 'src/products/embed/runners/vitest.ts',
+  jest: 'src/products/embed/runners/jest.ts',
+  'jest-teardown': 'src/products/embed/runners/jest-teardown.ts',
+  'node-test': 'src/products/embed/runners/node-test.ts',
 };
 
 /** The id that Vite gives to a file of this repository. It has forward slashes, also on Windows. */
@@ -106,7 +106,7 @@ const oneByteSources: Plugin = {
 /** Modules that other entry points load with {@link loadProgram}, to start faster. */
 const programModules = [
   'src/products/cli/index.ts',
-  ...['check-node', 'index', 'start-cluster', 'use-cluster', 'cluster-information', 'jest-cluster'].map(
+  ...['check-node', 'index', 'start-cluster', 'runners/use-cluster', 'runners/cluster-information', 'runners/jest-cluster'].map(
     (name) => `src/products/embed/${name}.ts`,
   ),
 ];
@@ -140,7 +140,7 @@ export async function bundle(
       chunkFileNames: '[name]-[hash].cjs',
       dynamicImportInCjs: false,
     } as const;
-    const program = Object.fromEntries(needed.map((file) => [file.replace(/^src\/products\/|\.ts$/g, '').replace('/', '-'), file]));
+    const program = Object.fromEntries(needed.map((file) => [file.replace(/^src\/products\/|\.ts$/g, '').replaceAll('/', '-'), file]));
     const { output } = (await build(
       configure(program, directory, { plugins: [...plugins, plainTextCodecs, oneByteSources], inject: realTimers, output: names }),
     )) as Rolldown.RolldownOutput;

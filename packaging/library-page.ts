@@ -11,7 +11,7 @@ import { writeDeclarations } from './write-declarations.ts';
 export const libraryPagePath = 'docs/reference/library.md';
 
 /** Exports `useCluster`, and all names of the main entry point. */
-const entryPoint = 'embed/node-test.d.ts';
+const entryPoint = 'embed/runners/node-test.d.ts';
 
 const introduction = `# JavaScript library
 

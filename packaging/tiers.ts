@@ -9,7 +9,7 @@ export const tiers = {
     ['admin', 'stability'],
     ['init', 'container', 'migrate'],
     ['metrics', 'certificates'],
-    ['http'],
+    ['http', 'explore'],
     ['embed', 'supervisor'],
     ['cli', 'console'],
   ],

@@ -10,6 +10,8 @@ const layers = Object.values(tiers).flat();
 const rootFiles: Record<string, string[]> = { 'main.ts': ['cli', 'platform'], 'index.ts': ['embed'] };
 /** Small files of platform/ that protocol/ needs for its fast checksums and codecs. They import no other file of ours. */
 const importedByAll = ['#platform/node/wasm-code.ts', '#platform/node/optimizations/optimization.ts'];
+/** The one file of embed/ that explore/ may import. explore/ runs on a test cluster, and `cluster.explore` in turn calls explore/. */
+const explorerInterface = '#embed/explorer-interface.ts';
 /** The entries of these folders, from the bottom up. An entry imports only from the entries before it, also types. */
 const innerLayers = {
   storage: 'format disk segment producers journal durability read recovery log cleaner repair directory index.ts testing.ts',
@@ -17,6 +19,11 @@ const innerLayers = {
   'broker/services': 'listeners replicas schemas bucket goals membership',
   'broker/apis': 'coordination topics groups transactions fetch share produce admin logins client-metrics',
   'broker/monitoring': 'report-request.ts health telemetry.ts activity',
+  embed:
+    'check-node.ts arguments record.ts faults brokers options operations explorer-interface.ts methods kafka-cluster.ts start-cluster.ts index.ts runners',
+  'embed/operations': 'waits groups topics records reset move-leader.ts snapshot.ts report-state.ts',
+  explore:
+    'api.ts times.ts patterns.ts wording.ts runner-deadline.ts observe services faults run search explorer.ts command remote-exploration.ts index.ts',
 };
 
 const root = join(import.meta.dirname, '..', 'src');
@@ -42,7 +49,9 @@ test('each folder of src/ is in a layer, and imports only from the layers before
   const rank = (folder: string) => layers.findIndex((row) => row.includes(folder));
   const mayImport = (from: string, to: string) => rootFiles[from]?.includes(to) ?? (from === to || rank(to) < rank(from));
   // The tests of a restore fill their cluster with the tools of operators.
-  const checked = imports.filter(({ from, to }) => !(to === '#admin' && /^broker\/restore\/.*\.test\.ts$/.test(from)));
+  const checked = imports
+    .filter(({ from, to }) => !(to === '#admin' && /^broker\/restore\/.*\.test\.ts$/.test(from)))
+    .filter(({ from, to }) => !(to === explorerInterface && folderOf(from) === 'explore'));
 
   expect(new Set(paths.map(folderOf))).toEqual(new Set([...layers.flat(), ...Object.keys(rootFiles)]));
   expect(checked.filter(({ from, to }) => !importedByAll.includes(to) && !mayImport(folderOf(from), folderOf(to)))).toEqual([]);
@@ -76,6 +85,14 @@ test.each(Object.entries(innerLayers))('each entry of %s/ imports only from the 
 
   expect(present.sort()).toEqual(entries.toSorted());
   expect(inside.filter(({ from, to }) => rank(to) > rank(from))).toEqual([]);
+});
+
+test('only explore/ imports its interface in embed/, and nothing behind that interface imports explore/', () => {
+  const entries = innerLayers.embed.split(' ');
+  const behind = entries.slice(0, entries.indexOf(posix.basename(explorerInterface)) + 1).map((entry) => `embed/${entry}`);
+
+  expect(imports.filter(({ from, to }) => to === explorerInterface && folderOf(from) !== 'explore')).toEqual([]);
+  expect(programImports.filter(({ from, to }) => folderOf(to) === 'explore' && behind.some((entry) => from.startsWith(entry)))).toEqual([]);
 });
 
 test.each([

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { describeGroup, RemoteCluster } from '#client';
-import { retryUntil } from '#embed/wait-until.ts';
+import { retryUntil } from '#embed/operations/waits/wait-until.ts';
 import { NodeClock } from '#platform';
 import { buildRecordBatch, KafkaError } from '#protocol';
 import { loadService } from '../../test/campaigns/services/clients.ts';

@@ -1,7 +1,7 @@
 import { UnknownOutcomeError } from '#client';
 import { NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
-import { RecordProducer } from '../../src/products/embed/produce-records.ts';
+import { RecordProducer } from '../../src/products/embed/operations/records/produce-records.ts';
 import type { RecordHistory } from '../checkers/record-history.ts';
 import type { SimulatedClient } from './simulated-client.ts';
 

@@ -1,4 +1,5 @@
-import type { LogRecord } from '#protocol';
+import type { KnownTopic } from '#client';
+import type { LogRecord, RecordInput } from '#protocol';
 import type { DecodedPart, DecodedRecord } from '#text';
 
 /** A record returned by {@link KafkaCluster.records}. */
@@ -65,4 +66,16 @@ function jsonOf(part: DecodedPart | undefined): string | undefined {
 
 function decodeUtf8(bytes: Buffer | null): string | null {
   return bytes === null ? null : bytes.toString();
+}
+
+/** The partition and offset of a written record. */
+export interface ProducedRecord {
+  readonly partition: number;
+  readonly offset: bigint;
+}
+
+/** Encoded records with their partitions. */
+export interface PlacedRecords {
+  readonly topic: KnownTopic;
+  readonly records: readonly (RecordInput & { readonly partition: number })[];
 }

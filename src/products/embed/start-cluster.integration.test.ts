@@ -6,8 +6,8 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { afterAll, expect, test } from 'vitest';
-import { brokerMethods, clusterMethods, waitMethods } from './arguments/methods.ts';
 import { startCluster } from './index.ts';
+import { brokerMethods, clusterMethods, waitMethods } from './methods/methods.ts';
 
 const temporaryDirectory = mkdtempSync(join(tmpdir(), 'embedded-'));
 afterAll(() => rmSync(temporaryDirectory, { recursive: true, force: true }));

@@ -23,26 +23,26 @@ import {
 import { checkDataFormat } from '#storage';
 import { ownFiles } from '#storage/format/own-files.ts';
 import { parseSetting } from '#text';
-import { applySetUp } from './apply-set-up.ts';
-import { BrokerControls } from './broker-controls.ts';
-import { ClientActivity } from './client-activity.ts';
-import { DirectCluster } from './direct-cluster.ts';
-import { EmbeddedBroker } from './embedded-broker.ts';
-import { EmptiedTopics } from './emptied-topics.ts';
-import { FaultInjector } from './faults.ts';
+import { OptionError } from './arguments/option-error.ts';
+import { BrokerControls } from './brokers/broker-controls.ts';
+import { DirectCluster } from './brokers/direct-cluster.ts';
+import { EmbeddedBroker } from './brokers/embedded-broker.ts';
+import { TemporaryDirectory } from './brokers/temporary-directory.ts';
+import { ClientActivity } from './faults/client-activity.ts';
+import { FaultInjector } from './faults/fault-injector.ts';
 import { type ClusterParts, KafkaCluster } from './kafka-cluster.ts';
-import { keepExpiredRecords } from './keep-expired.ts';
-import { OptionError } from './option-error.ts';
-import { type ClusterOptions, checkOptions } from './options.ts';
-import { readSetUp } from './read-set-up.ts';
-import { untilCoordinatorsLoaded, untilUnfenced } from './reset.ts';
-import { ClusterSecurity } from './security/cluster-security.ts';
-import { removeOtherAccess } from './security/restore-access.ts';
-import { checkSecureData } from './security/secure-backup.ts';
-import { readManifest, restoreBroker, type SnapshotManifest } from './snapshot.ts';
-import { TemporaryDirectory } from './temporary-directory.ts';
-import { UntouchedTopics } from './untouched-topics.ts';
-import { warn } from './warn.ts';
+import { applySetUp } from './operations/reset/apply-set-up.ts';
+import { untilCoordinatorsLoaded, untilUnfenced } from './operations/reset/reset.ts';
+import { removeOtherAccess } from './operations/reset/restore-access.ts';
+import { readManifest, restoreBroker, type SnapshotManifest } from './operations/snapshot.ts';
+import { EmptiedTopics } from './operations/topics/emptied-topics.ts';
+import { UntouchedTopics } from './operations/topics/untouched-topics.ts';
+import { keepExpiredRecords } from './options/keep-expired.ts';
+import { type ClusterOptions, checkOptions } from './options/options.ts';
+import { readSetUp } from './options/read-set-up.ts';
+import { ClusterSecurity } from './options/security/cluster-security.ts';
+import { checkSecureData } from './options/security/secure-backup.ts';
+import { warn } from './options/warn.ts';
 
 const defaultHost = '127.0.0.1';
 /** Wildcard addresses: brokers can listen on them, but clients cannot connect to them. */
@@ -78,7 +78,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<KafkaC
     cluster = new KafkaCluster({ brokers, clock, processKeepAlive: anchor, description, ...parts });
     if (options.restore !== undefined) {
       const platform = { clock, log: (options.logger ?? silentLogger) as Logger, random: new SystemRandom() };
-      await (await import('./restore.ts')).restoreBackup(options.restore, options, { platform, targets: parts.data });
+      await (await import('./options/restore.ts')).restoreBackup(options.restore, options, { platform, targets: parts.data });
     }
     checkSecureData(parts.data, options);
     await startBrokers(brokers, parts, description, options, clock.monotonic());

@@ -1,6 +1,8 @@
 import { tmpdir } from 'node:os';
 import { clientEnvironment } from '#container';
 import { type Exploration, ExploreError, type ExploreOptions, type KafkaCluster, OptionError, startCluster } from '#embed';
+import type { Run } from '#explore';
+import { type ProcessOptions, ServiceProcess } from '#explore/command/index.ts';
 import { type Address, type Clock, ignoreError, nodePlatform, sleep, waitUpTo } from '#platform';
 import { durationExamples, parseDuration } from '#text';
 import { parsePort } from '../addresses.ts';
@@ -10,8 +12,7 @@ import { parseInteger } from '../integer-flag.ts';
 import { printExplanation, printJson, printNotice, printNotices } from '../print.ts';
 import { onStopSignals } from '../signals.ts';
 import { checkCommand } from '../up/child-command.ts';
-import { OutputTest, type Run } from './output-test.ts';
-import { type ProcessOptions, ServiceProcess } from './service-process.ts';
+import { OutputTest } from './output-test.ts';
 
 export interface ExploreFlags {
   readonly init?: string;

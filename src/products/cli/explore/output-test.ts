@@ -1,15 +1,12 @@
 import { isSystemTopic } from '#admin';
 import { nameOf } from '#client';
 import { type KafkaCluster, type ReadRecord, TimeoutError } from '#embed';
-import { roleOfTopic } from '#embed/explore/patterns.ts';
+import { type Run, roleOfTopic } from '#explore';
+import { ExpectedOutput, fieldsOf, isRandomId, type KeyRules, type Result, resultOfLine } from '#explore/command/index.ts';
 import { type Clock, ignoreError } from '#platform';
 import { formatDuration } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
 import { printNotice } from '../print.ts';
-import { ExpectedOutput, type KeyRules } from './expected-output.ts';
-import { fieldsOf, isRandomId, type Result, resultOfLine } from './fields.ts';
-
-export type Run = ReturnType<ReturnType<KafkaCluster['createExplorer']>['beginRun']>;
 
 export interface OutputTestOptions {
   /** The input records by topic. */

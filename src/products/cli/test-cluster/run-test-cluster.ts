@@ -10,10 +10,10 @@ import {
   startCluster,
   type Topics,
 } from '#embed';
+import { type ActionResult, RemoteExploration, toProduceRecord } from '#explore/remote-exploration.ts';
 import { getOrInsert } from '#util';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printJson } from '../print.ts';
-import { type ActionResult, RemoteExploration, toProduceRecord } from './remote-exploration.ts';
 import { findHttpUrl, type HttpRequest, requestHttp } from './request-http.ts';
 
 /** A request, read from one line of stdin. The library API validates the values. */
@@ -105,7 +105,7 @@ const commands = new Map<string, Command>([
     async (cluster, { explore, wording }, state) => {
       if (explore) {
         await state.exploration?.database.close();
-        state.exploration = new RemoteExploration(cluster, explore, { wording });
+        state.exploration = new RemoteExploration(cluster.createExplorer(explore, { wording }));
       }
       state.exploration!.beginRun();
     },

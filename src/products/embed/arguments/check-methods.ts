@@ -1,5 +1,5 @@
 import { rejectFatalFakeTimers } from '#platform';
-import { OptionError } from '../option-error.ts';
+import { OptionError } from './option-error.ts';
 import type { Rule } from './rules.ts';
 
 /** The rule for each parameter, by name and in parameter order. A name that starts with `...` takes all remaining arguments. */

@@ -3,8 +3,8 @@
  * a schema library would slow down every start.
  */
 import { builtInTypeOf } from '#util';
-import { suggestNames } from '../names.ts';
-import { OptionError } from '../option-error.ts';
+import { suggestNames } from './names.ts';
+import { OptionError } from './option-error.ts';
 
 /** Checks a value. @param name the argument or option, for the message. @throws OptionError */
 export type Rule = (value: unknown, name: string) => void;

@@ -1,7 +1,7 @@
 /** The tests of the billing service, as a user would write them. run.ts starts this program, with a series as its argument. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, test } from 'node:test';
-import { useCluster } from '#embed/node-test.ts';
+import { useCluster } from '#embed/runners/node-test.ts';
 import { hangTimeoutMs as timeout } from '../../../support/until.ts';
 import type { TestSeries } from './run.ts';
 import { type LoadedService, loadNodeService } from './services.ts';
