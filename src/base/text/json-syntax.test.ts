@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { endOfValidValue, notJson } from './json-syntax.ts';
+import { endOfValidValue, isJson, notJson } from './json-syntax.ts';
 import { findJsonError } from './json-text.ts';
 import { splitRecord, splitRecords } from './record-sources.ts';
 
@@ -27,6 +27,7 @@ test('the syntax check accepts exactly the texts that JSON.parse accepts, and re
     fc.property(damagedJson, (text) => {
       const expected = findJsonError(text);
 
+      expect([isJson(text), isJson(` ${text}\n`)]).toEqual([expected === undefined, expected === undefined]);
       expect(errorOf(() => splitRecord(text))).toBe(expected);
       expect(errorOf(() => [...splitRecords(text, text.length)])).toBe(expected);
       expect(typeof errorOf(() => [...splitRecords(text, 0)])).toBe(typeof expected);

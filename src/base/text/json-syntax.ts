@@ -6,6 +6,7 @@
  */
 
 import { skipMatch, skipSpace } from './json-source.ts';
+import { findJsonError } from './json-text.ts';
 
 /** The position that stands for a syntax error. */
 export const notJson = -1;
@@ -30,6 +31,16 @@ const flatMembers = new RegExp(`(?:"${content}"${space}:${space}${scalarAndComma
 const shallowContainer = new RegExp(containerPattern(4), 'y');
 /** Limits the text that `shallowContainer` gets, and so its stack space, because its repetitions are nested. */
 const maxShallowLength = 16 * 1024;
+
+/** Above this length, a text may consist of long strings, which `JSON.parse` reads ten times as fast as a pattern. */
+const maxScannedLength = 512;
+
+/** Whether a whole text is JSON. */
+export function isJson(text: string): boolean {
+  if (text.length > maxScannedLength) return findJsonError(text) === undefined;
+  const end = endOfValidValue(text, skipSpace(text, 0));
+  return end === text.length || (end !== notJson && skipSpace(text, end) === text.length);
+}
 
 /** Returns the position after the value that starts at `at`. */
 export function endOfValidValue(text: string, at: number): number {

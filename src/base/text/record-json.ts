@@ -1,6 +1,6 @@
 import { shortText } from '#util/short-text.ts';
 import { hasTooManyEscapes, hasTooManyValues, isNestedDeeper, skipSpace } from './json-source.ts';
-import { parseString } from './json-syntax.ts';
+import { isJson, parseString } from './json-syntax.ts';
 import { type RecordSources, splitRecord, splitRecords } from './record-sources.ts';
 import { isInSeconds, parseDatetime } from './time.ts';
 
@@ -101,7 +101,7 @@ const [lineFeed, carriageReturn, space] = [0x0a, 0x0d, 0x20];
 const stepLength = 64 * 1024;
 
 /** Matches each object that may be `{"base64":...}`. A name can be written with escapes. */
-const mayBeBase64Form = /^\{\s*"(?:base64"|[^"\\]*\\)/;
+const mayBeBase64Form = /^\s*\{\s*"(?:base64"|[^"\\]*\\)/;
 /** Stands for a key or value whose source text is all that is needed. */
 const unparsed = Symbol('unparsed');
 
@@ -154,13 +154,9 @@ export class RecordJson<Bytes extends Uint8Array> {
 
   /** Returns the JSON text of an object or array, on one line. Returns undefined for all other text. */
   #embedJson(value: Bytes, text: string): string | undefined {
-    if (!'{['.includes(text[skipSpace(text, 0)] ?? ' ') || hasTooManyValues(text)) return undefined;
-    try {
-      // Use base64 for a value that itself looks like `{"base64":...}`. Otherwise, it would be decoded when the record is written again.
-      if (isBase64Form(JSON.parse(text))) return this.#base64AsJson(value);
-    } catch {
-      return undefined;
-    }
+    if (!'{['.includes(text[skipSpace(text, 0)] ?? ' ') || hasTooManyValues(text) || !isJson(text)) return undefined;
+    // Use base64 for a value that itself looks like `{"base64":...}`. Otherwise, it would be decoded when the record is written again.
+    if (mayBeBase64Form.test(text) && isBase64Form(JSON.parse(text))) return this.#base64AsJson(value);
     if (isNestedDeeper(text, maxEmbeddedDepth)) return undefined;
     // Replace the line breaks in the byte array instead of the string, because V8 needs 64 bytes of memory for each replacement in a
     // string.
