@@ -58,6 +58,17 @@ test.each([
   expect({ read, end }).toEqual({ read: expected, end: 12n });
 });
 
+test('a reader stops searching in advance once its filter has selected most of many records', async () => {
+  for (const values of [Array<string>(1_000).fill('tea'), ['milk']])
+    cluster.append('orders', 0, { records: values.map((value) => ({ value: Buffer.from(value) })) });
+  const deliver = (_: number, { records }: ReadBatch) => void read.push(...records.map(({ value }) => String(value)));
+  const ranges = [{ partition: 0, from: 0n, until: 1_007n }];
+
+  await new TopicReader({ cluster, topic, ranges, isolation: 'read_committed', filter: { contains: ['tea'] }, deliver, note() {} }).run();
+
+  expect(read).toEqual([...Array<string>(1_000).fill('tea'), 'milk']);
+});
+
 test('after a leader election or a lost connection, a reader continues without reading a record twice', async () => {
   let fetches = 0;
   cluster.intercept = ({ api }) => {

@@ -20,6 +20,8 @@ export const consumerSettings = {
 const maxOffset = 2n ** 63n - 1n;
 /** Maximum number of records that one search of fetched batches selects. */
 const maxCandidates = 100_000;
+/** A search that selects fewer records says too little about the rest of the topic. */
+const minSampleRecords = 1_000;
 
 /** Offsets to read from one partition. */
 export interface ReadRange {
@@ -60,6 +62,8 @@ export class TopicReader {
   readonly #end = Promise.withResolvers<void>();
   /** Resolves when all fetched batches were delivered. */
   #delivery: Promise<void> = Promise.resolve();
+  /** False after a search has selected most records. Further searches would cost more than they save. */
+  #isFilterSelective = true;
 
   constructor(options: TopicReaderOptions) {
     const { cluster, topic, ranges, isolation, note } = options;
@@ -153,10 +157,11 @@ export class TopicReader {
   /** Selects the next records to decode. */
   #select({ records, abortedTransactions }: FetchedPartition, offset: bigint, until: bigint | undefined): DecodeOptions {
     const { cluster, filter } = this.#options;
-    if (filter === undefined || records === null) return { end: until };
+    if (filter === undefined || records === null || !this.#isFilterSelective) return { end: until };
     const limits = { end: until ?? maxOffset, limit: maxCandidates, maxBytes: maxDecompressedBytesOf(cluster.decompression) };
     const search = { batches: records, aborted: abortedTransactions ?? [], filter, offset, findsCandidates: true };
     const { matches, end } = searchBatches({ ...search, ...limits });
+    if (matches.length >= minSampleRecords && 2 * matches.length > end - offset) this.#isFilterSelective = false;
     // Decode all records if the search has made no progress, because a batch is too large for it.
     return end > offset ? { wanted: matches, end: end < limits.end ? end : until } : { end: until };
   }
