@@ -64,8 +64,10 @@ export class AllowedDeletionsChecker implements ClusterObserver {
     this.#checkLogs(watched);
   }
 
-  warningLogged(_fields: object, message: string): void {
-    if (message.includes('records were lost')) this.#violation ??= new Violation('S22', `a broker warns: ${message}`);
+  /** A follower does not warn if it keeps a copy of the uncommitted records that it truncates after a crash. */
+  warningLogged({ directory }: { directory?: string }, message: string): void {
+    const isQuarantine = directory?.endsWith('-stray') && !crashTraces.some((trace) => message.endsWith(trace));
+    if (isQuarantine || message.includes('records were lost')) this.#violation ??= new Violation('S22', `a broker warns: ${message}`);
   }
 
   afterEvent(_cluster: SimulatedCluster, member: SimulatedHost | undefined): void {
@@ -76,8 +78,8 @@ export class AllowedDeletionsChecker implements ClusterObserver {
   #checkLogs(watched: WatchedBroker): void {
     const { name, broker } = watched;
     const { logDirectory } = broker.telemetry.services;
-    const item = logDirectory.quarantine.items.find(({ reason }) => !crashTraces.some((trace) => reason.endsWith(trace)));
-    if (item !== undefined) this.#violation ??= new Violation('S22', `${name} has quarantined ${item.partition}: ${item.reason}`);
+    const [loss] = logDirectory.quarantine.losses;
+    if (loss !== undefined) this.#violation ??= new Violation('S22', `${name} reports a loss in ${loss.partition}: ${loss.reason}`);
     for (const log of logDirectory.partitions()) {
       if (log.strict) continue;
       if (!this.#watchedLogs.has(log)) this.#watchDeletions(watched, log);
