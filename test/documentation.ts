@@ -16,6 +16,7 @@ import { isStableConfig } from '../packaging/kafka-names.ts';
 import { escapeText, renderTable } from '../packaging/markdown.ts';
 import { pictures } from '../packaging/pictures.ts';
 import { surfaceFiles } from '../packaging/public-surface.ts';
+import { testOperationsPage } from '../packaging/test-operations-page.ts';
 import { ciTable } from './ci-table.ts';
 import { clientsPage } from './compatibility/clients/versions/table.ts';
 import { acceptedDifferences } from './compatibility/differential/accepted.ts';
@@ -36,6 +37,7 @@ export const generatedPages: readonly { readonly path: string; render(): string 
   { path: 'docs/reference/init.schema.json', render: initJsonSchema },
   commandLinePage,
   httpApiPage,
+  testOperationsPage,
   ciTable,
   clientsPage,
   httpClient,

@@ -20,8 +20,8 @@ const innerLayers = {
   'broker/apis': 'coordination topics groups transactions fetch share produce admin logins client-metrics',
   'broker/monitoring': 'report-request.ts health telemetry.ts activity',
   embed:
-    'check-node.ts arguments record.ts faults brokers options operations explorer-interface.ts methods kafka-cluster.ts start-cluster.ts index.ts runners',
-  'embed/operations': 'waits groups topics records reset move-leader.ts snapshot.ts report-state.ts',
+    'check-node.ts arguments record.ts faults brokers options operations explorer-interface.ts methods kafka-cluster.ts control start-cluster.ts index.ts runners',
+  'embed/operations': 'waits groups topics records reset move-leader.ts snapshot.ts report-state.ts observe-brokers.ts',
   explore:
     'api.ts times.ts patterns.ts wording.ts runner-deadline.ts observe services faults run search explorer.ts command remote-exploration.ts index.ts',
 };

@@ -4,6 +4,7 @@
  */
 
 export { type CommittedPartition, listCommittedOffsets } from './apis/groups/committed-offsets.ts';
+export type { BrokerOptions } from './assembly/broker-options.ts';
 export { Broker } from './broker.ts';
 export type { MoreListener } from './config/broker-config.ts';
 export { threadHeapBytesOf } from './config/memory-limits.ts';

@@ -12,7 +12,7 @@ import type { Fault, Injection } from './faults/fault.ts';
 import type { FaultInjector } from './faults/fault-injector.ts';
 import type { RecordedRequest, RequestFilter } from './faults/recorded-requests.ts';
 import { BrokerHandle } from './methods/broker-handle.ts';
-import { clusterMethods } from './methods/methods.ts';
+import { clusterMethods } from './methods/definitions.ts';
 import { WaitFor } from './methods/wait-for.ts';
 import { moveLeader } from './operations/move-leader.ts';
 import { RecordProducer } from './operations/records/produce-records.ts';
@@ -44,6 +44,8 @@ export interface ClusterParts extends ResetParts {
   readonly borrowedDirectory: string | undefined;
   /** The current and former addresses of a broker. Snapshots store them. */
   addresses(id: number): SnapshotManifest['brokers'][number]['addresses'];
+  /** The port on which HTTP offers the operations of the cluster. */
+  readonly control: { readonly url: string; close(): Promise<void> };
   /** Keeps the Node process alive until `close` or `unref` is called. */
   readonly processKeepAlive: { ref(): void; unref(): void; close(): void };
   /** The temporary directory to remove when the cluster is closed. */
@@ -106,6 +108,14 @@ export class KafkaCluster implements AsyncDisposable {
   /** The value for `schema.registry.url`: the URL of the schema registry on the first broker. All brokers serve it. */
   get schemaRegistryUrl(): string {
     return this.httpUrl;
+  }
+
+  /**
+   * URL of the control port, on which tests in any language call the operations of this cluster. It also responds while all brokers are
+   * stopped. See docs/any-language.md.
+   */
+  get controlUrl(): string {
+    return this.#parts.control.url;
   }
 
   /** The topics that were declared in the cluster's options or in the last call of `reset`. @internal */
@@ -379,6 +389,7 @@ export class KafkaCluster implements AsyncDisposable {
     this.#parts.faults.clear();
     anchor.ref();
     try {
+      await this.#parts.control.close();
       for (const broker of brokers) broker.heal();
       if (isPersistent) await Promise.allSettled(brokers.map((broker) => broker.stop()));
       await Promise.all(brokers.map((broker) => broker.kill()));

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { afterAll, expect, test } from 'vitest';
 import { startCluster } from './index.ts';
-import { brokerMethods, clusterMethods, waitMethods } from './methods/methods.ts';
+import { brokerMethods, clusterMethods, waitMethods } from './methods/definitions.ts';
 
 const temporaryDirectory = mkdtempSync(join(tmpdir(), 'embedded-'));
 afterAll(() => rmSync(temporaryDirectory, { recursive: true, force: true }));

@@ -28,15 +28,13 @@ import { BrokerControls } from './brokers/broker-controls.ts';
 import { DirectCluster } from './brokers/direct-cluster.ts';
 import { EmbeddedBroker } from './brokers/embedded-broker.ts';
 import { TemporaryDirectory } from './brokers/temporary-directory.ts';
-import { ClientActivity } from './faults/client-activity.ts';
-import { FaultInjector } from './faults/fault-injector.ts';
+import { type ControlPort, openControlPort } from './control/control-port.ts';
 import { type ClusterParts, KafkaCluster } from './kafka-cluster.ts';
+import { observeBrokers } from './operations/observe-brokers.ts';
 import { applySetUp } from './operations/reset/apply-set-up.ts';
 import { untilCoordinatorsLoaded, untilUnfenced } from './operations/reset/reset.ts';
 import { removeOtherAccess } from './operations/reset/restore-access.ts';
 import { readManifest, restoreBroker, type SnapshotManifest } from './operations/snapshot.ts';
-import { EmptiedTopics } from './operations/topics/emptied-topics.ts';
-import { UntouchedTopics } from './operations/topics/untouched-topics.ts';
 import { keepExpiredRecords } from './options/keep-expired.ts';
 import { type ClusterOptions, checkOptions } from './options/options.ts';
 import { readSetUp } from './options/read-set-up.ts';
@@ -48,7 +46,6 @@ const defaultHost = '127.0.0.1';
 /** Wildcard addresses: brokers can listen on them, but clients cannot connect to them. */
 const wildcardHosts = ['0.0.0.0', '::'];
 const defaultTimeoutMs = 30_000;
-const retryTimeoutMs = 10_000;
 /** Maximum number of ports to try for a broker. A free port is skipped if the snapshot lists it as the port of another broker. */
 const maxPortAttempts = 50;
 
@@ -69,13 +66,17 @@ export async function startCluster(options: ClusterOptions = {}): Promise<KafkaC
   const clock = new ClusterClock(new NodeClock());
   const ports: ReservedPort[] = [];
   let cluster: KafkaCluster | undefined;
+  let control: ControlPort | undefined;
   try {
     clock.wallClockOffsetMs = manifest?.aheadMs ?? 0;
-    const network = new LocalNetwork(new NodeNetwork({ log: options.logger ?? silentLogger, keepsAlive: false }));
+    const host = new NodeNetwork({ log: options.logger ?? silentLogger, keepsAlive: false });
+    const network = new LocalNetwork(host);
     for (const port of await reservePorts(network, options, manifest)) ports.push(port);
     const security = await createSecurity(options);
+    const ready = Promise.withResolvers<KafkaCluster>();
+    control = await openControl(host, options, security, () => ready.promise);
     const { brokers, ...parts } = createBrokers(options, { clock, network, ports, manifest, security });
-    cluster = new KafkaCluster({ brokers, clock, processKeepAlive: anchor, description, ...parts });
+    cluster = new KafkaCluster({ brokers, clock, control, processKeepAlive: anchor, description, ...parts });
     if (options.restore !== undefined) {
       const platform = { clock, log: (options.logger ?? silentLogger) as Logger, random: new SystemRandom() };
       await (await import('./options/restore.ts')).restoreBackup(options.restore, options, { platform, targets: parts.data });
@@ -84,11 +85,12 @@ export async function startCluster(options: ClusterOptions = {}): Promise<KafkaC
     await startBrokers(brokers, parts, description, options, clock.monotonic());
     if (manifest !== undefined) await keepExpiredRecords(parts.direct);
     const started = cluster;
+    ready.resolve(started);
     options.signal?.addEventListener('abort', () => void started.close(), { once: true });
     return cluster;
   } catch (error) {
     if (cluster === undefined) {
-      await Promise.all(ports.map((port) => port.close()));
+      await Promise.all([...ports, control].map((port) => port?.close()));
       clock.close();
       anchor.close();
     }
@@ -119,6 +121,31 @@ async function startBrokers(
   ]);
   untouched.noteCreated(direct, missing);
   for (const { broker } of brokers) broker?.admitClients();
+}
+
+/** @throws OptionError if the port is in use */
+function openControl(
+  network: Network,
+  { controlPort: port = 0, host = defaultHost, directory, config = {} }: ClusterOptions,
+  security: ClusterSecurity | undefined,
+  cluster: () => Promise<KafkaCluster>,
+): Promise<ControlPort> {
+  const properties = new Map([
+    ...(security?.brokerSettings() ?? []),
+    ...Object.entries(config).map(([name, value]) => [name, String(value)] as const),
+  ]);
+  const shownHost = wildcardHosts.includes(host) ? defaultHost : host;
+  const options = { hosts: [host], port, shownHost, properties, isDurable: directory !== undefined, ...security?.controlAccess };
+  return openControlPort(network, options, cluster).catch((error: unknown) =>
+    Promise.reject(explainListenError(error, 'controlPort', port)),
+  );
+}
+
+function explainListenError(error: unknown, option: string, port: number): unknown {
+  const isInUse = port !== 0 && error instanceof NetworkError && error.code === 'EADDRINUSE';
+  return isInUse
+    ? new OptionError(option, port, 'the port is in use', 'Choose another one, or remove the option to use any free port')
+    : error;
 }
 
 /** @throws NetworkError, OptionError */
@@ -156,9 +183,7 @@ async function reservePort(
       if (port !== 0 || attempt === maxPortAttempts)
         throw new OptionError('port', port, 'another broker of the snapshot had this port', 'Choose another port, or 0');
     } catch (error) {
-      if (port !== 0 && error instanceof NetworkError && error.code === 'EADDRINUSE')
-        throw new OptionError('port', port, 'the port is in use', 'Choose another one, or remove the option to use any free port');
-      throw error;
+      throw explainListenError(error, 'port', port);
     }
   }
 }
@@ -199,11 +224,7 @@ function createBrokers(
   const advertised = (id: number): Address[] =>
     advertise === undefined ? [] : [{ host: advertise, port: addresses[ids.indexOf(id)]!.port }];
   const route = createAddressMap(ids, addresses, (id) => [...formerAddresses(id), ...advertised(id)]);
-  const nameOf = (topicId: string): string | undefined =>
-    brokers.map(({ cluster }) => cluster?.metadata.topics.byId(topicId)?.name).find(Boolean);
-  const clients = new ClientActivity(clock, nameOf);
-  const faults = new FaultInjector({ clock, clients, nameOf, isBroker: (clientId) => ids.some((id) => clientId === `broker-${id}`) });
-  const emptied = new EmptiedTopics();
+  const { hooksOf, ...observers } = observeBrokers(clock, () => brokers);
   const controls = new BrokerControls(() => brokers, logger as Logger);
   const brokers: EmbeddedBroker[] = ids.map(
     (id, index) =>
@@ -225,20 +246,15 @@ function createBrokers(
         random: (run) => random.fork(`broker ${id}, life ${run}`),
         route,
         controls,
-        onClientProblem: (text) => clients.noteError(text),
-        firstOffsetOf: emptied.firstOffsetOf,
-        intercept: (broker) => faults.createInterceptor(broker.id),
+        hooks: () => hooksOf(id),
       }),
   );
   for (const broker of brokers)
     broker.isCutOff = ({ port }) => brokers.some((other) => other.address.port === port && other.isolation !== 'none');
   return {
     brokers,
-    direct: new DirectCluster(brokers, clock, retryTimeoutMs),
-    faults,
-    clients,
-    emptied,
-    untouched: new UntouchedTopics(),
+    direct: new DirectCluster(brokers, clock),
+    ...observers,
     security,
     data,
     isPersistent: directory !== undefined && temporaryDirectory === undefined,

@@ -2,4 +2,5 @@
 
 export type { BrokerFaults } from './cluster-controls.ts';
 export { type HttpAccess, readHttpAccess } from './security/access.ts';
+export type { ControlServerOptions } from './server/control-server.ts';
 export { createHttpListener, type HttpListener } from './server/listener.ts';

@@ -82,6 +82,8 @@ interface BrokerHost {
   readonly stopRequested: Promise<void>;
   /** The disk of a broker with --memory. Default: an empty one. */
   readonly diskInMemory?: Disk;
+  /** Starts the broker. `up --memory` adds its hooks here. Default: `Broker.start`. */
+  readonly start?: typeof Broker.start;
 }
 
 /** Runs a broker in a dedicated process, until a signal or its supervisor stops it. */
@@ -147,7 +149,7 @@ export function serveBroker(
   if (!settings.advertisesLocalAddress && !settings.isSupervised) void warnIfUnknown(settings.advertisedHost);
   let startsAlone = settings.peers.length === 0 && settings.directory !== undefined && !hasBrokerData(platform.disk, settings.directory);
   return new Promise<ExitCode>((resolve, reject) => {
-    const start = () => startBroker(platform, settings, { supervisor, certificates, init, bucket }, handleFatalError);
+    const start = () => startBroker(platform, settings, { ...host, certificates, init, bucket }, handleFatalError);
     const handleFatalError = (error: unknown) => {
       if (!(error instanceof RejoinError)) return reject(asFatalError(error, settings));
       // Restart the broker, so that it joins the cluster named in the stored rejoin request.
@@ -264,11 +266,11 @@ function createPlatform(
 function startBroker(
   platform: Platform,
   settings: BrokerSettings,
-  { supervisor, certificates, init, bucket }: RunOptions & { supervisor: SupervisorConnection | undefined },
+  { supervisor, certificates, init, bucket, start = (options) => Broker.start(options) }: RunOptions & BrokerHost,
   onFatal: (error: unknown) => void,
 ): Promise<Broker> {
   const { id: nodeId, properties, hosts } = settings;
-  return Broker.start({
+  return start({
     platform,
     certificates: certificates?.cluster,
     bucket,

@@ -15,18 +15,11 @@ To run several clusters in one process, add a name to each request, as in "clust
 
 Requests:
   {"command":"start","options":{"brokers":3,"topics":{"orders":2}}}  start the cluster, with the options of startCluster()
-  {"command":"reset","topics":{"bills":1}}                           restore the state after the start, and add these topics or schemas
-  {"command":"createTopics","topics":{"bills":1}}
+  {"command":"stopBroker","broker":2}                                run an operation; docs/reference/test-operations.md lists them
   {"command":"addedTopics"}                                          get the topics that a reset would lose
   {"command":"clientSettings","user":"alice"}                        get the login and the CA for clients, with the option security
-  {"command":"stopBroker","broker":2}                                also killBroker and startBroker
-  {"command":"inject","fault":{"api":"Produce","drop":true}}         inject a fault, and get its number
-  {"command":"removeFault","injection":0}
-  {"command":"waitForGroup","group":"billing","state":"stable"}      wait while later requests run; "wait" has the options of waitFor
-  {"command":"waitForLag","group":"billing","lag":0}
   {"command":"request","method":"GET","path":"/v1/groups"}           call the HTTP API on a running broker, and get its JSON as text
   {"command":"beginRun","explore":{}}                                explore a test, with further requests until endRun
-  {"command":"report"}                                               describe the cluster, for a failed test
   {"command":"stop"}                                                 stop the cluster, and keep the process
   {"command":"close"}                                                stop all clusters and exit, without a response
 ${exitCodesHelp({ 0: 'stdin was closed, or the request was close', 3: null, 4: null })}`,

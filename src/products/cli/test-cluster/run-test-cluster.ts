@@ -1,22 +1,14 @@
 import { createInterface } from 'node:readline';
-import {
-  type ClusterOptions,
-  type ExploreOptions,
-  type Fault,
-  type Injection,
-  type KafkaCluster,
-  type ReadRecord,
-  type Schemas,
-  startCluster,
-  type Topics,
-} from '#embed';
+import { type ClusterOptions, type ExploreOptions, type KafkaCluster, type ReadRecord, startCluster } from '#embed';
+import { RemoteControl } from '#embed/control/remote-control.ts';
+import { listRemoteOperations } from '#embed/methods/definitions.ts';
 import { type ActionResult, RemoteExploration, toProduceRecord } from '#explore/remote-exploration.ts';
 import { getOrInsert } from '#util';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printJson } from '../print.ts';
 import { findHttpUrl, type HttpRequest, requestHttp } from './request-http.ts';
 
-/** A request, read from one line of stdin. The library API validates the values. */
+/** A request, read from one line of stdin. A request for an operation has that operation's keys instead of those after `cluster`. */
 interface Request extends ActionResult, HttpRequest {
   /** Any value; the response repeats it. With this id, a caller can recognize and skip a late response to an abandoned request. */
   readonly id?: unknown;
@@ -24,16 +16,6 @@ interface Request extends ActionResult, HttpRequest {
   /** Any name. A process can run several clusters. */
   readonly cluster?: unknown;
   readonly options?: ClusterOptions;
-  readonly topics: Topics;
-  readonly schemas?: Schemas;
-  readonly keepSchemas?: boolean;
-  readonly broker: number;
-  readonly fault: Fault;
-  /** The result of `inject`. */
-  readonly injection: number;
-  readonly group: string;
-  readonly state: 'stable' | 'empty';
-  readonly lag: number;
   /** The options of a command that waits. */
   readonly wait?: object;
   readonly topic: string;
@@ -56,7 +38,7 @@ interface State {
   cluster?: KafkaCluster;
   /** Resolves when the next request may run. */
   turn: Promise<unknown>;
-  readonly injections: Injection[];
+  control?: RemoteControl;
   exploration?: RemoteExploration;
 }
 
@@ -67,8 +49,6 @@ type Command = (cluster: KafkaCluster, request: Request, state: State) => unknow
  * timed out.
  */
 const waits = new Map<string, Command>([
-  ['waitForGroup', (cluster, { group, state, wait }) => cluster.waitFor.group(group, state, wait)],
-  ['waitForLag', (cluster, { group, lag, wait }) => cluster.waitFor.lag(group, lag, wait)],
   ['request', requestHttp],
   ['registerSchema', (cluster, { topic, subject, schema }) => cluster.registerSchema(topic, subject, schema)],
   // The following commands must not block other requests either, or `explore` could deadlock. They wait for injected faults, and a fault
@@ -85,21 +65,15 @@ const waits = new Map<string, Command>([
   ['endRun', (_, { error }, { exploration }) => exploration!.endRun(error)],
 ]);
 
-/** The commands that need a running cluster. Each resolves when clients can see its effect. */
+const operations = listRemoteOperations();
+
+/** The commands that only the test libraries need, besides the operations of a cluster. */
 const commands = new Map<string, Command>([
-  ['reset', (cluster, { topics = [], schemas = {}, keepSchemas = false }) => cluster.reset({ topics, schemas, keepSchemas })],
-  ['createTopics', (cluster, { topics }) => cluster.createTopics(topics)],
   ['addedTopics', (cluster) => cluster.addedTopics],
   ['topicContents', (cluster) => cluster.topicContents],
   ['clientSettings', (cluster, { user }) => cluster.clientSettings(user ?? undefined)],
   ['httpUrl', findHttpUrl],
-  ['stopBroker', (cluster, { broker }) => cluster.broker(broker).stop()],
-  ['killBroker', (cluster, { broker }) => cluster.broker(broker).kill()],
-  ['startBroker', (cluster, { broker }) => cluster.broker(broker).start()],
-  ['inject', (cluster, { fault }, { injections }) => injections.push(cluster.inject(fault)) - 1],
-  ['removeFault', (_, { injection }, { injections }) => injections[injection]?.remove()],
-  ['removeFaults', (cluster, _, { injections }) => removeFaults(cluster, injections)],
-  ['report', (cluster) => cluster.report()],
+  ['removeFaults', (cluster, _, { control }) => removeFaults(cluster, control!)],
   [
     'beginRun',
     async (cluster, { explore, wording }, state) => {
@@ -129,10 +103,12 @@ export async function runTestCluster(): Promise<ExitCode> {
   async function execute(request: Request, state: State): Promise<unknown> {
     if (request.command === 'start') return start(request, state);
     if (request.command === 'stop') return stop(state).finally(() => states.delete(request.cluster));
-    const command = commands.get(request.command);
+    const { id: _id, cluster: _cluster, command: name, ...input } = request;
+    const operation = operations.get(name);
+    const command: Command | undefined = operation ? () => state.control!.call(operation, input) : commands.get(name);
     if (command === undefined) {
-      const names = ['start', ...commands.keys(), 'stop', 'close'];
-      throw new Error(`Unknown command ${JSON.stringify(request.command)}. Use one of ${names.join(', ')}.`);
+      const names = ['start', ...operations.keys(), ...commands.keys(), 'stop', 'close'];
+      throw new Error(`Unknown command ${JSON.stringify(name)}. Use one of ${names.join(', ')}.`);
     }
     if (state.cluster === undefined) throw new Error('The cluster is not running. Send {"command":"start"} first.');
     return command(state.cluster, request, state);
@@ -142,14 +118,14 @@ export async function runTestCluster(): Promise<ExitCode> {
     try {
       const request = JSON.parse(line, keepLargeIntegers) as Request;
       if (request.command === 'close') break;
-      const state = getOrInsert(states, request.cluster, () => ({ turn: Promise.resolve(), injections: [] }));
+      const state = getOrInsert(states, request.cluster, () => ({ turn: Promise.resolve() }));
       const answered = state.turn
         .then(() => execute(request, state))
         .then(
           (result) => printJson({ id: request.id, result: result ?? {} }),
           (error) => printError(error, request.id),
         );
-      if (!waits.has(request.command)) state.turn = answered;
+      if (!waits.has(request.command) && !operations.get(request.command)?.waits) state.turn = answered;
     } catch (error) {
       printError(error as Error);
     }
@@ -161,8 +137,9 @@ export async function runTestCluster(): Promise<ExitCode> {
 async function start({ options }: Request, state: State): Promise<object> {
   if (state.cluster !== undefined) throw new Error('The cluster is already running. For a second cluster, add a name as "cluster".');
   state.cluster = await startCluster(options);
-  const { bootstrap, httpUrl, schemaRegistryUrl } = state.cluster;
-  return { bootstrapServers: bootstrap, http: httpUrl, schemaRegistryUrl };
+  state.control = new RemoteControl(state.cluster);
+  const { bootstrap, httpUrl, schemaRegistryUrl, controlUrl } = state.cluster;
+  return { bootstrapServers: bootstrap, http: httpUrl, schemaRegistryUrl, controlUrl };
 }
 
 async function stop({ cluster, exploration }: State): Promise<void> {
@@ -171,9 +148,11 @@ async function stop({ cluster, exploration }: State): Promise<void> {
 }
 
 /** Ends all injected faults and starts all brokers, so that clients can finish their work before a reset. */
-async function removeFaults(cluster: KafkaCluster, injections: readonly Injection[]): Promise<void> {
-  for (const injection of injections) injection.remove();
-  await Promise.all(cluster.ports.map((_, index) => cluster.broker(index + 1).start()));
+async function removeFaults(cluster: KafkaCluster, { injections }: RemoteControl): Promise<void> {
+  for (const injection of injections.values()) injection.remove();
+  const brokers = cluster.ports.map((_, index) => cluster.broker(index + 1));
+  for (const broker of brokers) broker.heal();
+  await Promise.all(brokers.map((broker) => broker.start()));
 }
 
 function toPlace({ partition, offset }: { partition: number; offset: bigint }): { partition: number; offset: number } {

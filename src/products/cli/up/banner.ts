@@ -4,7 +4,7 @@ import type { ClusterPlan } from './up-options.ts';
 
 /** The text that `up` prints when all brokers are ready. */
 export function readyMessage(
-  { brokers, dataDirectory, isDurable, advertisedHost, securityFiles, bucket }: ClusterPlan,
+  { brokers, dataDirectory, isDurable, advertisedHost, securityFiles, bucket, controlUrl }: ClusterPlan,
   logFile?: string,
   stop = 'Ctrl-C',
 ): string {
@@ -48,6 +48,7 @@ export function readyMessage(
       : [`Advertised         ${brokers.map(({ port }) => formatAddress({ host: advertisedHost, port })).join(',')}`]),
     `HTTP               ${url} (in a browser: the web console)`,
     `Schema registry    ${url}`,
+    ...(controlUrl === undefined ? [] : [`Control for tests  ${controlUrl}`]),
     ...durability,
     ...(logFile === undefined ? [] : [`Log                ${logFile}`]),
     ...(bucket === undefined ? [] : [`Bucket             ${bucket}`]),
@@ -61,7 +62,7 @@ export function readyMessage(
 
 /** The ready message as one line of JSON. */
 export function readyMessageAsJson(
-  { brokers, dataDirectory, isDurable, advertisedHost, securityFiles }: ClusterPlan,
+  { brokers, dataDirectory, isDurable, advertisedHost, securityFiles, controlUrl }: ClusterPlan,
   logFile?: string,
 ): string {
   const url = `${securityFiles === undefined ? 'http' : 'https'}://localhost:${brokers[0]!.port}`;
@@ -70,6 +71,7 @@ export function readyMessageAsJson(
     bootstrapServers: brokers.map(({ port }) => `localhost:${port}`).join(','),
     http: url,
     schemaRegistryUrl: url,
+    controlUrl,
     brokers: brokers.map(({ id, port }) => ({ id, address: `localhost:${port}` })),
     dataDirectory: dataDirectory ?? null,
     durable: isDurable,

@@ -12,11 +12,12 @@ const notExecutable = 126;
 const commandNotFound = 127;
 
 /** Environment variables with the addresses of the cluster, for clients in any language. */
-export function commandEnvironment({ brokers, securityFiles }: ClusterPlan): Record<string, string> {
+export function commandEnvironment({ brokers, securityFiles, controlUrl }: ClusterPlan): Record<string, string> {
   const addresses = brokers.map(({ port }) => `localhost:${port}`);
   const url = `${securityFiles === undefined ? 'http' : 'https'}://${addresses[0]}`;
   return {
     ...clientEnvironment({ servers: addresses.join(','), oneServer: addresses[0]!, url }),
+    ...(controlUrl !== undefined && { KAFKA_LITE_CONTROL_URL: controlUrl }),
     ...(securityFiles && { KAFKA_LITE_COMMAND_CONFIG: securityFiles.path('clientSettings') }),
   };
 }

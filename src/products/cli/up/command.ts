@@ -23,6 +23,7 @@ export function addUpCommand(program: Command, words: readonly string[] | undefi
       logLevel: 'warn',
     },
   )
+    .option('--control-port <port>', 'with --memory: port on which tests inject faults, advance the clock and reset (default: a free one)')
     .option('--detach', 'run in the background: return when the cluster is ready, and stop it with down')
     .option('--timeout <duration>', 'with --detach: fail if the cluster is not ready after this time', '2m')
     .option('--json', 'print one line of JSON when ready, for scripts')
@@ -35,7 +36,7 @@ up --detach logs to up.log in the data directory, even with --memory. If the clu
 
 up -- COMMAND starts a cluster, runs the command with the addresses in KAFKA_BROKERS, KAFKA_BOOTSTRAP_SERVERS, KAFKA_REST_URL and
 SCHEMA_REGISTRY_URL, stops the cluster and returns the command's exit code. It uses free ports unless --port is given, and deletes the
-data unless --data is given.
+data unless --data is given. With --memory, KAFKA_LITE_CONTROL_URL has the URL of the control port.
 
 Examples:
   kafka-lite-cluster up                                 three brokers on 8080, 8081, 8082; data in ./kafka-lite-data

@@ -1,12 +1,13 @@
 import { expectBrokers, runsInImage, saveBrokerAddress } from '#container/status.ts';
 import { type Clock, DiskError, nodePlatform, type Platform, sleep } from '#platform';
-import { type PlannedBroker, type StartProcess, type SupervisedBroker, startChildProcess, superviseBrokers } from '#supervisor';
+import { type PlannedBroker, type SupervisedBroker, startChildProcess, superviseBrokers } from '#supervisor';
 import { commandLine } from '#util';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
 import { keepProcessAlive, onStopSignals } from '../signals.ts';
 import { readyMessage, readyMessageAsJson } from './banner.ts';
 import { ControlFiles, downCommand, type UpReport } from './control-files.ts';
+import type { EmbeddedBrokers } from './embedded-brokers.ts';
 import { prepareCluster } from './prepare-cluster.ts';
 import type { ClusterPlan, UpFlags } from './up-options.ts';
 
@@ -45,7 +46,7 @@ export async function runUp(flags: UpFlags, isDetached = false): Promise<ExitCod
     // With --detach and --memory, do not pass --data to the brokers. The directory then holds only the log file and the control files.
     const { data: _, ...withoutData } = flags;
     const plan = await prepareCluster(isDetached && flags.memory ? withoutData : flags, platform);
-    const startProcess = await chooseProcesses(plan);
+    const { startProcess, openControl } = await chooseProcesses(plan);
     if (runsInImage(process.env)) await reportToContainer(plan, flags, platform);
     try {
       if (!isDetached && !flags.memory) serve();
@@ -66,7 +67,10 @@ export async function runUp(flags: UpFlags, isDetached = false): Promise<ExitCod
         ended.resolve(code);
       },
     });
-    const started = await startBrokers(plan, brokers, clock, () => isStopping);
+    const control = await openControl(brokers);
+    const close = () => control?.close();
+    ended.promise.then(close, close);
+    const started = await startBrokers({ ...plan, controlUrl: control?.url }, brokers, clock, () => isStopping);
     if (started === undefined) return;
     const [logFile, down] = isDetached ? [files.logFile, downCommand(flags.data)] : [];
     ready = { text: readyMessage(started, logFile, down), json: readyMessageAsJson(started, logFile) };
@@ -94,8 +98,9 @@ export async function runUp(flags: UpFlags, isDetached = false): Promise<ExitCod
 }
 
 /** Gives each broker with a disk a child process, so that it can crash alone and recover. Brokers without one share this process. */
-export async function chooseProcesses(plan: ClusterPlan): Promise<StartProcess> {
-  return plan.dataDirectory === undefined ? (await import('./embedded-brokers.ts')).embedBrokers(plan) : startChildProcess;
+export async function chooseProcesses(plan: ClusterPlan): Promise<EmbeddedBrokers> {
+  if (plan.dataDirectory === undefined) return (await import('./embedded-brokers.ts')).embedBrokers(plan);
+  return { startProcess: startChildProcess, openControl: async () => undefined };
 }
 
 export function printReady({ text, json }: NonNullable<UpReport['ready']>, flags: UpFlags): void {

@@ -19,6 +19,7 @@ export interface UpFlags extends SharedBrokerFlags {
   isForTests?: boolean;
   count: string;
   port: string;
+  controlPort?: string;
   json?: boolean;
   detach?: boolean;
 }
@@ -40,6 +41,10 @@ export interface ClusterPlan {
   notes: readonly string[];
   /** The CA and the client settings of a secure cluster. */
   securityFiles?: SecurityFiles | undefined;
+  /** The value of --control-port. */
+  controlPort?: number | undefined;
+  /** The URL of the control port, once it is open. Only a cluster in memory has one. */
+  controlUrl?: string | undefined;
   /** The location of the bucket. */
   bucket?: string | undefined;
 }
@@ -57,6 +62,8 @@ export function planCluster(flags: UpFlags, disk: Disk, environment: Environment
   if (flags.memory && flags.data !== undefined) {
     throw new UsageError('--data', flags.data, 'cannot be combined with --memory', 'Remove one of the two');
   }
+  if (flags.controlPort !== undefined && !flags.memory)
+    throw new UsageError('--control-port', flags.controlPort, 'needs --memory, because it offers a reset of the cluster');
   parseLogLevel(flags.logLevel);
   if (flags.properties !== undefined && namesPipe(flags.properties))
     throw new UsageError('--properties', flags.properties, 'cannot be a pipe, because each broker reads it again', 'Save it in a file');
@@ -91,6 +98,7 @@ export function planCluster(flags: UpFlags, disk: Disk, environment: Environment
     hosts: listen.length === 0 ? loopbackHosts : listen,
     advertisedHost,
     properties,
+    ...(flags.controlPort !== undefined && { controlPort: parseIntegerFlag('--control-port', flags.controlPort, 0, maxPort) }),
     notes: [
       ...environment.notes,
       ...containerMemoryNotes(properties, containerBytes),

@@ -1,4 +1,5 @@
 import { tmpdir } from 'node:os';
+import type { ControlPort } from '#embed/control/index.ts';
 import { nodePlatform } from '#platform';
 import { type SupervisedBroker, superviseBrokers } from '#supervisor';
 import { CliError } from '../cli-error.ts';
@@ -34,11 +35,12 @@ async function runWithCluster(words: readonly string[], flags: UpFlags, hasPort:
     { ...flags, isForTests: true, ...(hasPort ? {} : { port: '0' }), ...(temporary === undefined ? {} : { data: temporary }) },
     platform,
   );
-  const startProcess = await chooseProcesses(plan);
+  const { startProcess, openControl } = await chooseProcesses(plan);
 
   const releaseProcess = keepProcessAlive();
   let removeSignalHandlers = () => {};
   let child: ChildCommand | undefined;
+  let control: ControlPort | undefined;
   let isStopping = false;
   let brokers: SupervisedBroker[] = [];
   try {
@@ -67,7 +69,11 @@ async function runWithCluster(words: readonly string[], flags: UpFlags, hasPort:
           if (child === undefined) stopBefore(code);
         },
       });
-      startBrokers(plan, brokers, platform.clock, () => isStopping)
+      openControl(brokers)
+        .then((opened) => {
+          control = opened;
+          return startBrokers({ ...plan, controlUrl: opened?.url }, brokers, platform.clock, () => isStopping);
+        })
         .then((ready) => {
           if (ready === undefined) return;
           child = new ChildCommand(words, commandEnvironment(ready));
@@ -80,6 +86,7 @@ async function runWithCluster(words: readonly string[], flags: UpFlags, hasPort:
   } finally {
     isStopping = true;
     await closeBrokers(brokers, exitCodes.failed);
+    await control?.close();
     removeSignalHandlers();
     if (temporary !== undefined) await platform.disk.removeInBackground(temporary);
     releaseProcess();

@@ -3,7 +3,11 @@ import { OptionError } from './option-error.ts';
 import type { Rule } from './rules.ts';
 
 /** The rule for each parameter, by name and in parameter order. A name that starts with `...` takes all remaining arguments. */
-type Parameters = Readonly<Record<string, Rule>>;
+export type Parameters = Readonly<Record<string, Rule>>;
+
+interface Method {
+  readonly parameters: Parameters;
+}
 
 type MethodsOf<Class, Result> = { [Name in keyof Class]: Class[Name] extends (...args: never[]) => Result ? Name : never }[keyof Class] &
   string;
@@ -11,8 +15,8 @@ type MethodsOf<Class, Result> = { [Name in keyof Class]: Class[Name] extends (..
 /** The parameters of all public methods of a class. The code does not compile if a method has no entry. */
 interface Methods<Class> {
   /** Methods that return a promise. For an invalid argument, they reject the promise instead of throwing. */
-  readonly waiting: Record<MethodsOf<Class, Promise<unknown>>, Parameters>;
-  readonly immediate: Record<Exclude<MethodsOf<Class, unknown>, MethodsOf<Class, Promise<unknown>>>, Parameters>;
+  readonly waiting: Record<MethodsOf<Class, Promise<unknown>>, Method>;
+  readonly immediate: Record<Exclude<MethodsOf<Class, unknown>, MethodsOf<Class, Promise<unknown>>>, Method>;
 }
 
 /**
@@ -25,7 +29,7 @@ export function checkMethods<Class extends object>(
   clusterOf: (instance: Class) => { checkOpen(method: string): void },
 ): void {
   const methods = prototype as Record<string, (this: Class, ...args: unknown[]) => unknown>;
-  for (const [name, parameters] of Object.entries<Parameters>({ ...immediate, ...waiting })) {
+  for (const [name, { parameters }] of Object.entries<Method>({ ...immediate, ...waiting })) {
     const method = methods[name]!;
     function checked(this: Class, ...args: unknown[]) {
       if (name !== 'close') clusterOf(this).checkOpen(name);

@@ -2,7 +2,7 @@ import { CachingCluster, type Recipient } from '#client';
 import type { MetadataImage } from '#metadata';
 import { type Clock, NetworkError } from '#platform';
 import { type Api, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
-import type { EmbeddedBroker } from './embedded-broker.ts';
+import type { ClusterBroker } from './embedded-broker.ts';
 import type { RunControl } from './run-control.ts';
 
 /**
@@ -14,9 +14,9 @@ export class DirectCluster extends CachingCluster {
   state: 'open' | 'closed' = 'open';
   /** The run of {@link KafkaCluster.explore} that is in progress. */
   run: RunControl | undefined;
-  readonly #brokers: readonly EmbeddedBroker[];
+  readonly #brokers: readonly ClusterBroker[];
 
-  constructor(brokers: readonly EmbeddedBroker[], clock: Clock, retryTimeoutMs: number) {
+  constructor(brokers: readonly ClusterBroker[], clock: Clock, retryTimeoutMs = 10_000) {
     super(clock, retryTimeoutMs);
     this.#brokers = brokers;
   }
@@ -44,7 +44,7 @@ export class DirectCluster extends CachingCluster {
   }
 
   /** All running brokers that are reachable. */
-  get reachableBrokers(): EmbeddedBroker[] {
+  get reachableBrokers(): ClusterBroker[] {
     this.checkOpen();
     return this.#brokers.filter((broker) => broker.cluster !== undefined && broker.isReachable);
   }
@@ -59,7 +59,7 @@ export class DirectCluster extends CachingCluster {
   }
 
   /** A reachable broker, preferably one that is ready. @throws NetworkError ECONNREFUSED */
-  anyReachableBroker(): EmbeddedBroker {
+  anyReachableBroker(): ClusterBroker {
     const reachable = this.reachableBrokers;
     const broker = reachable.find((broker) => broker.broker!.status.readiness().ready) ?? reachable[0];
     if (broker !== undefined) return broker;

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { Broker, type Interceptor, type LocalCluster } from '#broker';
+import { Broker, type BrokerOptions, type LocalCluster } from '#broker';
 import { createHttpListener, readHttpAccess } from '#http';
 import type { ClusterControls } from '#http/cluster-controls.ts';
 import {
@@ -9,11 +9,11 @@ import {
   EmbeddedProcess,
   type Logger,
   type Network,
-  NetworkError,
   NodeDisk,
   type Random,
   type ReservedPort,
 } from '#platform';
+import { PendingRequests } from './pending-requests.ts';
 
 export type BrokerState = 'running' | 'starting' | 'stopping' | 'stopped' | 'killed' | 'failed' | 'paused' | 'isolated';
 
@@ -37,15 +37,20 @@ export interface EmbeddedBrokerOptions {
   readonly port: ReservedPort;
   readonly peers: readonly Address[];
   readonly properties: ReadonlyMap<string, string>;
-  readonly onClientProblem?: (text: string) => void;
-  readonly firstOffsetOf?: (topicId: string, partition: number) => bigint;
   /** Creates the random number generator for a run of the broker. The first run has number 0, each restart adds 1. */
   readonly random: (run: number) => Random;
   readonly route: (address: Address) => Address;
-  readonly intercept: (broker: EmbeddedBroker) => Interceptor;
+  /** Called for each start of the broker. */
+  readonly hooks: () => BrokerHooks;
   /** Lets HTTP clients stop the brokers of the cluster. */
   readonly controls: ClusterControls;
 }
+
+/** A broker as the operations of a test cluster use it. `up --memory` has its own implementation. */
+export type ClusterBroker = Omit<EmbeddedBroker, 'isCutOff' | 'isUp' | 'isPaused' | 'delayMs'>;
+
+/** The part of a broker's options through which a test cluster observes clients and injects faults. */
+export type BrokerHooks = Pick<BrokerOptions, 'intercept' | 'firstOffsetOf' | 'onClientProblem'>;
 
 /** One broker of an embedded cluster. It can be stopped and started several times. */
 export class EmbeddedBroker {
@@ -61,8 +66,7 @@ export class EmbeddedBroker {
   #isPaused = false;
   #isolation: 'none' | 'brokers' | 'everyone' = 'none';
   #delayMs = 0;
-  /** Functions that reject the pending requests of this library. */
-  readonly #pendingRequests = new Set<() => void>();
+  readonly #pending = new PendingRequests();
   /** Returns true if this broker cannot connect to the given address, because the broker at that address is isolated. */
   isCutOff: (address: Address) => boolean = () => false;
 
@@ -125,7 +129,7 @@ export class EmbeddedBroker {
    */
   async start({ awaitsInit = false } = {}): Promise<void> {
     if (this.#state === 'running' || this.#state === 'starting') return;
-    const { clock, disk, network, log, peers, properties, directory, random, route, intercept } = this.#options;
+    const { clock, disk, network, log, peers, properties, directory, random, route, hooks } = this.#options;
     const { listenHost, advertisedHost, advertisesLocalAddress, listenerName } = this.#options;
     const port = this.#reserved;
     this.#reserved = undefined;
@@ -157,9 +161,7 @@ export class EmbeddedBroker {
             gate: () => process.waitUntilReachable(),
             access: readHttpAccess(properties, [hostname(), advertisedHost]),
           }),
-        intercept: intercept(this),
-        firstOffsetOf: this.#options.firstOffsetOf,
-        onClientProblem: this.#options.onClientProblem,
+        ...hooks(),
         addressNow: route,
         awaitsInit,
         onFatal: (error) => void this.#fail(process, error),
@@ -182,7 +184,7 @@ export class EmbeddedBroker {
     this.#state = 'stopping';
     await broker.stop();
     await process.kill();
-    this.#rejectPendingRequests();
+    this.#pending.rejectAll(this.id);
     this.#broker = undefined;
     this.#state = 'stopped';
   }
@@ -250,27 +252,13 @@ export class EmbeddedBroker {
     await this.#terminate('failed');
   }
 
-  /**
-   * Waits for the response to a request of this library. A killed broker never responds, because its timers have stopped.
-   * @throws NetworkError ECONNRESET if the broker stops first
-   */
-  async untilResponse<Response>(response: Promise<Response>): Promise<Response> {
-    const stopped = Promise.withResolvers<never>();
-    const reject = () => stopped.reject(new NetworkError('ECONNRESET', `broker ${this.id} has stopped before it responded`));
-    this.#pendingRequests.add(reject);
-    try {
-      return await Promise.race([response, stopped.promise]);
-    } finally {
-      this.#pendingRequests.delete(reject);
-    }
-  }
-
-  #rejectPendingRequests(): void {
-    for (const reject of this.#pendingRequests) reject();
+  /** Waits for the response to a request of this library. @throws NetworkError ECONNRESET if the broker stops first */
+  untilResponse<Response>(response: Promise<Response>): Promise<Response> {
+    return this.#pending.untilResponse(response);
   }
 
   async #terminate(state: 'killed' | 'failed'): Promise<void> {
-    this.#rejectPendingRequests();
+    this.#pending.rejectAll(this.id);
     const process = this.#process;
     if (process === undefined || this.#state === 'stopped') return;
     this.#state = state;

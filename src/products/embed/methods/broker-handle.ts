@@ -1,8 +1,11 @@
 import { checkMethods } from '../arguments/check-methods.ts';
 import type { DirectCluster } from '../brokers/direct-cluster.ts';
-import type { BrokerState, EmbeddedBroker } from '../brokers/embedded-broker.ts';
+import type { BrokerState, ClusterBroker } from '../brokers/embedded-broker.ts';
 import { untilUnfenced } from '../operations/reset/reset.ts';
-import { brokerMethods } from './methods.ts';
+import { brokerMethods } from './definitions.ts';
+
+/** After a stop of all brokers, a majority of them waits up to 10 s for the others before it elects a controller. */
+const startTimeoutMs = 30_000;
 
 /** Stops, restarts, pauses, isolates or slows down one broker of the cluster. {@link KafkaCluster.reset} restores the broker. */
 export class BrokerHandle {
@@ -11,13 +14,13 @@ export class BrokerHandle {
   }
 
   readonly id: number;
-  readonly #broker: EmbeddedBroker;
+  readonly #broker: ClusterBroker;
   /** Called when connections between brokers are cut or restored. */
   readonly #onNetworkChange: () => void;
   readonly #cluster: DirectCluster;
 
   /** @internal */
-  constructor(broker: EmbeddedBroker, cluster: DirectCluster, onNetworkChange: () => void) {
+  constructor(broker: ClusterBroker, cluster: DirectCluster, onNetworkChange: () => void) {
     this.id = broker.id;
     this.#broker = broker;
     this.#onNetworkChange = onNetworkChange;
@@ -47,10 +50,15 @@ export class BrokerHandle {
     return this.#broker.kill();
   }
 
-  /** Starts the broker again with the same port and data. Resolves when the broker is unfenced in the metadata of all brokers. */
+  /**
+   * Starts the broker again with the same port and data. Resolves when the broker is unfenced in the metadata of all brokers. If too few
+   * brokers run for a quorum, it resolves when the broker listens.
+   */
   async start(): Promise<void> {
     await this.#broker.start();
-    await untilUnfenced(this.#cluster, this.#cluster.reachableBrokers, this.#cluster.retryTimeoutMs);
+    const voters = this.#broker.broker?.raft.voters ?? [];
+    if (voters.length > 0 && 2 * voters.filter(({ id }) => this.#cluster.isReachable(id)).length <= voters.length) return;
+    await untilUnfenced(this.#cluster, this.#cluster.reachableBrokers, startTimeoutMs);
   }
 
   /**

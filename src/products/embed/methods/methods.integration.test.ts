@@ -4,7 +4,7 @@ import { KafkaCluster } from '../kafka-cluster.ts';
 import { useClusterWith } from '../runners/use-cluster.ts';
 import { startCluster } from '../start-cluster.ts';
 import { BrokerHandle } from './broker-handle.ts';
-import { brokerMethods, clusterMethods, waitMethods } from './methods.ts';
+import { brokerMethods, clusterMethods, waitMethods } from './definitions.ts';
 import { WaitFor } from './wait-for.ts';
 
 let cluster: KafkaCluster;
@@ -44,7 +44,7 @@ test.each(classes)('every parameter of $name rejects a value of the wrong type, 
     options: {},
     test() {},
   };
-  for (const [method, parameters] of Object.entries<object>({ ...methods.waiting, ...methods.immediate })) {
+  for (const [method, { parameters }] of Object.entries<{ parameters: object }>({ ...methods.waiting, ...methods.immediate })) {
     const names = Object.keys(parameters);
     for (const [index, name] of names.entries()) {
       for (const wrong of [null, Number.NaN, true, Symbol('wrong'), name === 'test' ? {} : () => {}]) {

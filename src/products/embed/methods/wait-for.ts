@@ -14,7 +14,7 @@ import {
   type WaitOptions,
 } from '../operations/waits/wait-until.ts';
 import type { ReadRecord } from '../record.ts';
-import { waitMethods } from './methods.ts';
+import { waitMethods } from './definitions.ts';
 
 /** Waits for conditions in tests. If a wait times out, the error describes the last state. */
 export class WaitFor {

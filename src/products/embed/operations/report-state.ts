@@ -3,7 +3,7 @@ import { isInternalTopic, type TopicImage } from '#metadata';
 import { ignoreError, waitUpTo } from '#platform';
 import { pluralize } from '#text';
 import type { DirectCluster } from '../brokers/direct-cluster.ts';
-import type { EmbeddedBroker } from '../brokers/embedded-broker.ts';
+import type { ClusterBroker } from '../brokers/embedded-broker.ts';
 import type { ClientActivity } from '../faults/client-activity.ts';
 import { describeAllGroups } from './groups/groups.ts';
 import { leaderOf } from './topics/emptied-topics.ts';
@@ -15,7 +15,7 @@ const maxItems = 6;
 const groupsTimeoutMs = 1_000;
 
 /** Describes a cluster in a few lines, for {@link KafkaCluster.report}. Never fails: if information is unavailable, the report says so. */
-export async function reportState(cluster: DirectCluster, brokers: readonly EmbeddedBroker[], clients: ClientActivity): Promise<string> {
+export async function reportState(cluster: DirectCluster, brokers: readonly ClusterBroker[], clients: ClientActivity): Promise<string> {
   const topics = cluster.reachableBrokers.length === 0 ? [] : cluster.image.topics.all().filter(({ name }) => !isInternalTopic(name));
   const sections = [
     describePendingWaits(cluster.clock).map((wait) => `still waiting for ${wait}`),

@@ -47,6 +47,8 @@ export interface ClusterOptions {
   readonly directory?: string;
   /** The port of the first broker. The other brokers use the next ports. Default 0: the system chooses a port for each broker. */
   readonly port?: number;
+  /** The port of {@link KafkaCluster.controlUrl}. Default 0: the system chooses one. */
+  readonly controlPort?: number;
   /**
    * The address to listen on. Default 127.0.0.1. With '0.0.0.0' or '::', containers and other machines can connect, and the brokers
    * advertise to each client the address that it connected to.
@@ -108,6 +110,7 @@ export const clusterOptionRules: Fields<ClusterOptions> = {
   storage: oneOf('memory', 'disk'),
   directory: text,
   port: integer(0, maxPort),
+  controlPort: integer(0, maxPort),
   host: text,
   advertise: rule(
     'a host without a port',

@@ -35,6 +35,7 @@ export function clientEnvironment(cluster: KafkaCluster): Record<string, string>
     KAFKA_BOOTSTRAP_SERVERS: bootstrap,
     KAFKA_REST_URL: httpUrl,
     SCHEMA_REGISTRY_URL: schemaRegistryUrl,
+    KAFKA_LITE_CONTROL_URL: cluster.controlUrl,
     ...(cluster.users.length > 0 && { KAFKA_USERS: JSON.stringify(users) }),
   };
 }

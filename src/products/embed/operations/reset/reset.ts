@@ -7,7 +7,7 @@ import { configOperationCodes, incrementalAlterConfigs } from '#protocol/apis/in
 import { listGroups } from '#protocol/apis/list-groups.ts';
 import { listTransactions } from '#protocol/apis/list-transactions.ts';
 import type { DirectCluster } from '../../brokers/direct-cluster.ts';
-import type { EmbeddedBroker } from '../../brokers/embedded-broker.ts';
+import type { ClusterBroker } from '../../brokers/embedded-broker.ts';
 import type { ClientActivity } from '../../faults/client-activity.ts';
 import { resetGroups } from '../groups/groups.ts';
 import { type EmptiedTopics, hasShapeOf, restoreConfigs } from '../topics/emptied-topics.ts';
@@ -28,7 +28,7 @@ const coordinatorTypes = [0, 1];
 const timeoutMs = 10_000;
 
 /** Restarts stopped brokers, removes network faults, and returns retired brokers to service. Resolves when all brokers are unfenced. */
-export async function restoreBrokers(cluster: DirectCluster, brokers: readonly EmbeddedBroker[]): Promise<void> {
+export async function restoreBrokers(cluster: DirectCluster, brokers: readonly ClusterBroker[]): Promise<void> {
   cluster.checkOpen();
   for (const broker of brokers) broker.heal();
   await Promise.all(brokers.map((broker) => broker.start()));
@@ -42,7 +42,7 @@ export async function restoreBrokers(cluster: DirectCluster, brokers: readonly E
 /** Waits until all brokers are unfenced, in the metadata of every broker. Skips retired brokers. */
 export async function untilUnfenced(
   cluster: DirectCluster,
-  brokers: readonly EmbeddedBroker[],
+  brokers: readonly ClusterBroker[],
   timeout: number,
   signal?: AbortSignal,
 ): Promise<void> {
@@ -50,7 +50,7 @@ export async function untilUnfenced(
   await waitUntil(cluster.clock, 'all brokers unfenced', () => notReadyReason(members()) ?? { found: true }, { timeout, signal });
 }
 
-function notReadyReason(brokers: readonly EmbeddedBroker[]): string | undefined {
+function notReadyReason(brokers: readonly ClusterBroker[]): string | undefined {
   for (const { id, broker, state, failure } of brokers) {
     if (broker === undefined) return `broker ${id} is ${state}${failure === undefined ? '' : `: ${failure}`}`;
     const { ready, why: reason } = broker.status.readiness();
@@ -66,7 +66,7 @@ function notReadyReason(brokers: readonly EmbeddedBroker[]): string | undefined 
 
 /** The parts of a test cluster that a reset needs. */
 export interface ResetParts {
-  readonly brokers: readonly EmbeddedBroker[];
+  readonly brokers: readonly ClusterBroker[];
   readonly direct: DirectCluster;
   readonly clients: ClientActivity;
   readonly emptied: EmptiedTopics;
@@ -142,7 +142,7 @@ export async function untilCoordinatorsLoaded(cluster: DirectCluster, timeout: n
 }
 
 /** Removes dynamic broker configs, per broker and cluster-wide. */
-async function removeDynamicConfigs(cluster: DirectCluster, brokers: readonly EmbeddedBroker[]): Promise<void> {
+async function removeDynamicConfigs(cluster: DirectCluster, brokers: readonly ClusterBroker[]): Promise<void> {
   const { configs } = cluster.image;
   const resources = ['', ...brokers.map(({ id }) => String(id))].flatMap((resourceName) => {
     const stored = configs.of('broker', resourceName);

@@ -1,3 +1,4 @@
+import type { ControlServerOptions } from '#http';
 import type { AclOptions } from '#init';
 import type { Random } from '#platform';
 import { type Acl, brokerDistinguishedName, TestAuthority } from '#security';
@@ -152,6 +153,13 @@ export class ClusterSecurity {
           ? undefined
           : { mechanism, user, password: users[user]!, createToken: () => createToken(user, cluster.now()) },
     });
+  }
+
+  /** The TLS settings and the logins for the control port. */
+  get controlAccess(): Pick<ControlServerOptions, 'tls' | 'logins'> {
+    const { users = {}, login } = this.#options;
+    const tls = this.#authority && { ...this.#brokerCertificate!, authority: this.#authority.certificate };
+    return { tls, logins: login === 'certificate' ? 'certificate' : this.#usesSasl ? new Map(Object.entries(users)) : undefined };
   }
 
   /** Names of all configured users. */

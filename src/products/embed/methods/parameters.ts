@@ -1,4 +1,4 @@
-/** The parameters of every public method, for `checkMethods`. */
+/** The rules for the parameters of the operations. */
 
 import type { ExploreOptions, Front } from '#explore';
 import { faultKinds } from '#explore';
@@ -8,35 +8,34 @@ import { OptionError } from '../arguments/option-error.ts';
 import {
   abortSignal,
   checkedElsewhere,
-  flag,
   integer,
   mapOf,
   milliseconds,
   nameIn,
   oneOf,
   oneOrMore,
-  optional,
   options,
   type Rule,
   rule,
   text,
 } from '../arguments/rules.ts';
 import type { Fault } from '../faults/fault.ts';
-import type { RequestFilter } from '../faults/recorded-requests.ts';
 import type { RecordsOptions } from '../operations/records/read-records.ts';
-import type { GroupWaitOptions, LagWaitOptions, LeaderWaitOptions } from '../operations/waits/wait-until.ts';
 import type { ProduceRecord } from '../record.ts';
 
 const isDate = (value: unknown) => builtInTypeOf(value) === 'Date' && Number(value) >= 0;
 const isCount = (value: unknown) => Number.isSafeInteger(value) && (value as number) >= 0;
 
-const topic = text;
-const partition = integer(0);
-const broker = integer(1);
-const duration = rule('0 or more milliseconds', (value) => Number.isFinite(value) && (value as number) >= 0);
+export const topic = text;
+export const partition = integer(0);
+export const broker = integer(1);
+export const duration: Rule = (value, name) => {
+  rule('0 or more milliseconds', () => Number.isFinite(value) && (value as number) >= 0)(value, name);
+  rule('at most 1,000 years', () => (value as number) <= 1000 * 366 * 86_400_000)(value, name);
+};
 const bytes = rule('a string, bytes or null', (value) => typeof value === 'string' || value === null || isBytes(value));
-const aFunction = rule('a function', (value) => typeof value === 'function');
-const wait = { timeout: milliseconds, signal: abortSignal };
+export const aFunction = rule('a function', (value) => typeof value === 'function');
+export const wait = { timeout: milliseconds, signal: abortSignal };
 
 const recordFields = options<Exclude<ProduceRecord, string> & { topic?: unknown; offset?: unknown }>({
   // The value is validated later, when it is converted to JSON.
@@ -50,7 +49,7 @@ const recordFields = options<Exclude<ProduceRecord, string> & { topic?: unknown;
   offset: checkedElsewhere,
 });
 
-const record: Rule = (value, name) => {
+export const record: Rule = (value, name) => {
   if (typeof value === 'string') return;
   if (Object(value).value === undefined)
     throw new OptionError(
@@ -62,7 +61,7 @@ const record: Rule = (value, name) => {
   recordFields(value, name);
 };
 
-const recordsOptions = options<RecordsOptions>({
+export const recordsOptions = options<RecordsOptions>({
   ...wait,
   from: rule(
     "'start', 'end', an offset or a Date",
@@ -74,14 +73,14 @@ const recordsOptions = options<RecordsOptions>({
   isolation: oneOf('read_committed', 'read_uncommitted'),
 });
 
-const requestFilter = {
+export const requestFilter = {
   api: nameIn(apiNames, "unknown API of Kafka's protocol"),
   clientId: rule('a string or a regular expression', (value) => typeof value === 'string' || builtInTypeOf(value) === 'RegExp'),
   broker,
   topic,
 };
 
-const fault = options<Fault>(
+export const fault = options<Fault>(
   {
     ...requestFilter,
     error: nameIn(
@@ -103,9 +102,9 @@ const fault = options<Fault>(
 
 const faultKind = nameIn(faultKinds, 'unknown kind of fault');
 
-const front = options<Front>({ identify: aFunction, wording: mapOf(rule('a string', (value) => typeof value === 'string')) });
+export const front = options<Front>({ identify: aFunction, wording: mapOf(rule('a string', (value) => typeof value === 'string')) });
 
-const exploreOptions = options<ExploreOptions>({
+export const exploreOptions = options<ExploreOptions>({
   guarantee: oneOf('at-least-once', 'exactly-once'),
   skip: (value, name) => {
     rule('an array', Array.isArray)(value, name);
@@ -122,56 +121,3 @@ const exploreOptions = options<ExploreOptions>({
   fault: text,
   onProgress: aFunction,
 });
-
-export const clusterMethods = {
-  waiting: {
-    setAcls: { acls: rule('an array', Array.isArray) },
-    createTopics: { topics: rule('an object or an array of names', (value) => typeof value === 'object' && value !== null) },
-    deleteTopics: { '...names': oneOrMore(topic) },
-    produce: { topic, records: oneOrMore(record) },
-    registerSchema: { topic, subject: text, schema: rule('an object', (value) => typeof value === 'object' && value !== null) },
-    records: { topic, options: optional(recordsOptions) },
-    explore: { test: aFunction, options: optional(exploreOptions) },
-    moveLeader: { topic, partition, broker },
-    advanceTime: { ms: duration },
-    report: {},
-    reset: { options: optional(options({ topics: checkedElsewhere, schemas: checkedElsewhere, keepSchemas: flag })) },
-    snapshot: { directory: text },
-    close: {},
-  },
-  immediate: {
-    clientSettings: { user: optional(text), options: optional(options({ mechanism: text })) },
-    broker: { id: broker },
-    inject: { fault },
-    requests: { filter: optional(options<RequestFilter>(requestFilter)) },
-    createExplorer: { options: exploreOptions, front: optional(front) },
-    now: {},
-    ref: {},
-    unref: {},
-  },
-};
-
-export const brokerMethods = {
-  waiting: { start: {}, stop: {}, kill: {} },
-  immediate: {
-    isolate: { options: optional(options({ from: oneOf('everyone', 'brokers') })) },
-    slow: { delayMs: duration },
-    pause: {},
-    resume: {},
-    heal: {},
-  },
-};
-
-export const waitMethods = {
-  waiting: {
-    records: { topic, options: optional(recordsOptions) },
-    group: {
-      groupId: text,
-      state: oneOf('stable', 'empty'),
-      options: optional(options<GroupWaitOptions>({ ...wait, members: integer(0), mayBeIdle: flag })),
-    },
-    lag: { groupId: text, lag: integer(0), options: optional(options<LagWaitOptions>({ ...wait, topic })) },
-    leader: { topic, options: optional(options<LeaderWaitOptions>({ ...wait, partition, broker, not: broker })) },
-  },
-  immediate: {},
-};
