@@ -89,9 +89,21 @@ function describeConfigs(definitions: ReadonlyMap<string, ConfigDefinition>): st
   const entries = shown.map((definition) => {
     const { name, type, effect, dynamic, scope, doc } = definition;
     const notes = `${dynamic ? ' Dynamic.' : ''}${scopeNotes[scope]}${isStableConfig(name) ? '' : ' Experimental.'}`;
-    return entry(`${name}${effect === 'acts' ? '' : ' (no effect)'}`, doc, `Type: ${type}.${describeDefault(definition)}${notes}`);
+    return entry(
+      `${name}${effect === 'acts' ? '' : ' (no effect)'}`,
+      doc,
+      `Type: ${type}.${describeValues(definition)}${describeDefault(definition)}${notes}`,
+    );
   });
   return entries.join('\n\n');
+}
+
+/** The values that a setting accepts, and those that a broker replaces. The texts are those of its error and its warning. */
+function describeValues({ rule, substitution }: ConfigDefinition): string {
+  // Further sentences of a rule say how to fix the error.
+  const allowed = rule?.words?.map((word) => `\`${word}\``).join(', ') ?? rule?.text.split('. ')[0];
+  const notes = [allowed && `Allowed values: ${allowed}`, substitution?.reason.replace(/^./, (letter) => letter.toUpperCase())];
+  return notes.map((note) => (note ? ` ${escapeText(note).replace(/\.?$/, '.')}` : '')).join('');
 }
 
 function describeDefault({ default: value, doc }: ConfigDefinition): string {
