@@ -32,6 +32,8 @@ export const searchOptions: DefaultTheme.LocalSearchOptions = {
             updat: 'chang',
             modify: 'chang',
             computer: 'machin',
+            concurrent: 'parallel',
+            simultaneous: 'parallel',
           }),
         );
         const word = term.toLowerCase();

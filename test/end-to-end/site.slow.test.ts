@@ -105,6 +105,13 @@ describe.runIf(hasChromium)('the site', () => {
     { words: 'REST Connection', answer: 'how-do-i-produce-a-message' },
     { words: 'update replicationFactor of a topic', answer: 'how-do-i-change-the-replication-factor' },
     { words: 'Too many OFFSET_OUT_OF_RANGE errors', answer: 'why-do-i-get-offset_out_of_range' },
+    { words: 'embedded kafka specify port', answer: 'how-do-i-give-the-embedded-broker' },
+    { words: 'override broker config in integration test', answer: 'how-do-i-set-broker-settings' },
+    { words: 'run jest tests concurrently', answer: 'can-i-run-tests-in-parallel' },
+    { words: 'consumer not ready after run()', answer: 'why-is-my-test-flaky' },
+    { words: 'Jest does not exit', answer: 'why-does-jest-not-exit' },
+    { words: 'Error in plugin: consume: EOF', answer: 'why-does-telegraf-report' },
+    { words: 'MSK IAM authentication', answer: 'can-i-log-in-with-aws-iam' },
   ])('a search for "$words" has its answer among the first three results', async ({ words, answer }) => {
     const page = await open('');
 
