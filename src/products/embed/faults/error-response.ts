@@ -1,58 +1,75 @@
 import type { HandlerResult, InterceptedRequest } from '#broker';
-import { configResourceCodes } from '#metadata';
 import type { Api, ErrorName, KafkaError } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
+import { type Fields, listIn, type NameOf, partitionIn, type Selection, splitRequest, topicNameIn } from './selection.ts';
 
-type RequestFields = Readonly<Record<string, unknown>>;
-
-/** The request fields that contain topics. */
-const topicFields = ['topics', 'topicData', 'topicPartitions', 'topicNames', 'v3AndBelowTopics', 'resources'] as const;
 const noRecords = Buffer.alloc(0);
+/** The APIs whose own error response fails the whole request or group, although their partitions have error fields. */
+const failsAsWhole = /^(Offset(Fetch|Delete)|Share(Fetch|Acknowledge)|(Alter|Describe)ShareGroupOffsets|AlterPartitionReassignments)$/;
 
-/** Returns the names of the topics in a request. Topic ids are resolved to names if possible. */
-export function topicsInRequest(request: unknown, nameOf: (topicId: string) => string | undefined): string[] {
-  const fields = request as RequestFields;
-  const topLevel = topicFields.flatMap((field) => arrayOrEmpty(fields[field]).map((item) => topicNameIn(item, nameOf)));
-  const inGroups = arrayOrEmpty(fields['groups']).flatMap((group) =>
-    arrayOrEmpty((group as RequestFields | undefined)?.['topics']).map((item) => topicNameIn(item, nameOf)),
-  );
-  return [...new Set([...topLevel, ...inGroups].filter((name) => name !== undefined))];
-}
-
-/**
- * Creates a response whose error fields contain the injected error. If `topic` is given, only this topic gets the error, and the broker
- * executes the rest of the request.
- */
+/** Creates a response in which the selected part of the request has the injected error. The broker executes the rest of the request. */
 export async function createErrorResponse(
   received: InterceptedRequest,
   error: KafkaError,
-  topic: string | undefined,
-  nameOf: (topicId: string) => string | undefined,
+  selection: Selection,
+  nameOf: NameOf,
 ): Promise<HandlerResult<Api>> {
-  const { api, request } = received;
-  const isAffected = (item: unknown) => topic === undefined || topicNameIn(item, nameOf) === topic;
-  if (api.name === 'Metadata') return serveMetadataWithError(received, error, isAffected);
-  const [failing, rest] = splitRequest(request as RequestFields, isAffected);
-  const response =
-    api.name === 'Fetch' ? createFetchErrorResponse(failing as unknown as FetchRequest, error) : received.failed(failing as never, error);
-  if (topic === undefined || !hasTopics(rest)) return response;
-  return mergeResponses(await received.serve(rest), response);
+  const { name } = received.api;
+  if (name === 'Metadata' || (selection.partition !== undefined && describesPartitions(name)))
+    return serveMetadataWithError(received, error, selection, nameOf);
+  const { selected, rest } = splitRequest(received.request as Fields, selection, nameOf);
+  if (name === 'Fetch') {
+    const errorCode = fetchSessionError(received, error);
+    if (errorCode !== undefined) return { throttleTimeMs: 0, errorCode, responses: [] };
+  }
+  if (selected === undefined) return received.serve();
+  const isPartial = selection.partition !== undefined || (selection.topic !== undefined && rest !== undefined);
+  if (isPartial && failsAsWhole.test(name)) {
+    // Serve even an empty rest, because each request advances the epoch of a share session.
+    const served = await received.serve(withoutShareFetchOf(selected, rest ?? { ...selected, topics: [], groups: [] }));
+    return mergeResponses(served, withPartitionErrors(selected, error), nameOf);
+  }
+  const failed =
+    name === 'Fetch' ? { responses: withPartitionErrors(selected, error).responses } : received.failed(selected as never, error);
+  if (rest === undefined || ((failed as Fields | null)?.['errorCode'] ?? 'NONE') !== 'NONE') return failed;
+  // Open no fetch session for the rest, because the session would still lack the selected partitions after the fault.
+  return mergeResponses(await received.serve(name === 'Fetch' ? { ...rest, sessionEpoch: -1 } : rest), failed, nameOf);
+}
+
+/** True for an API whose request names only topics, and whose response lists their partitions. */
+export function describesPartitions(api: string): boolean {
+  return api === 'Metadata' || api === 'DescribeTopicPartitions';
+}
+
+/** True for an incremental fetch, which contains only changed partitions (KIP-227). */
+export function isIncrementalFetch({ api, request }: InterceptedRequest): boolean {
+  if (api.name !== 'Fetch') return false;
+  const { sessionId, sessionEpoch } = request as unknown as FetchRequest;
+  return sessionId !== 0 && sessionEpoch > 0;
 }
 
 /**
- * Injects an error into a Metadata response. Only the affected topics get the error. The response still contains the brokers, because
- * clients need their addresses to retry.
+ * Injects an error into a Metadata response. Only the selected topics or partition get the error. The response still contains the brokers,
+ * because clients need their addresses to retry.
  */
 async function serveMetadataWithError(
   received: InterceptedRequest,
-  error: KafkaError,
-  isAffected: (item: unknown) => boolean,
+  { errorName: errorCode }: KafkaError,
+  { topic, partition }: Selection,
+  nameOf: NameOf,
 ): Promise<HandlerResult<Api>> {
   const response = await received.serve();
   if (response === null || response === 'close') return response;
-  const { topics } = response as { topics: readonly RequestFields[] };
-  const marked = topics.map((topic) => (isAffected(topic) ? { ...topic, errorCode: error.errorName, partitions: [] } : topic));
-  return { ...(response as object), topics: marked };
+  const failure = errorCode === 'LEADER_NOT_AVAILABLE' ? { errorCode, leaderId: -1 } : { errorCode };
+  const topics = listIn(response as Fields, 'topics').map((item) => {
+    if (topic !== undefined && topicNameIn(item, nameOf) !== topic) return item;
+    if (partition === undefined) return { ...item, errorCode, partitions: [] };
+    return {
+      ...item,
+      partitions: listIn(item, 'partitions').map((each) => (partitionIn(each) === partition ? { ...each, ...failure } : each)),
+    };
+  });
+  return { ...(response as object), topics };
 }
 
 const fetchSessionErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
@@ -62,65 +79,50 @@ const fetchSessionErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
 ]);
 
 /**
- * Creates a Fetch response with an injected error for each partition of the request. An incremental fetch does not list all partitions of
- * its session, so it gets FETCH_SESSION_ID_NOT_FOUND instead. The client then sends a full fetch, which gets the injected error.
+ * Returns the error for a Fetch request as a whole, if any. An incremental fetch does not list all partitions of its session, so it gets
+ * FETCH_SESSION_ID_NOT_FOUND. The client then sends a full fetch, which gets the injected error.
  */
-function createFetchErrorResponse({ topics, sessionId, sessionEpoch }: FetchRequest, { errorName }: KafkaError): object {
-  if (fetchSessionErrors.has(errorName)) return { throttleTimeMs: 0, errorCode: errorName, responses: [] };
-  if (sessionId !== 0 && sessionEpoch > 0) return { throttleTimeMs: 0, errorCode: 'FETCH_SESSION_ID_NOT_FOUND', responses: [] };
-  return {
-    throttleTimeMs: 0,
-    errorCode: 'NONE',
-    sessionId: 0,
-    responses: topics.map(({ topic, topicId, partitions }) => ({
-      topic,
-      topicId,
-      partitions: partitions.map(({ partition }) => ({
-        partitionIndex: partition,
-        errorCode: errorName,
-        highWatermark: -1n,
-        records: noRecords,
-      })),
+function fetchSessionError(received: InterceptedRequest, { errorName }: KafkaError): ErrorName | undefined {
+  if (fetchSessionErrors.has(errorName)) return errorName;
+  return isIncrementalFetch(received) ? 'FETCH_SESSION_ID_NOT_FOUND' : undefined;
+}
+
+/** Creates a response with the error for each partition of a request. It has the fields of several APIs, and each API encodes its own. */
+function withPartitionErrors(request: Fields, error: KafkaError): Record<'topics' | 'responses' | 'groups', Fields[]> {
+  const topics = listIn(request, 'topics').map((topic) => ({
+    ...topic,
+    partitions: [...listIn(topic, 'partitions'), ...listIn(topic, 'partitionIndexes')].map((partition) => ({
+      partitionIndex: partitionIn(partition),
+      errorCode: error.errorName,
+      acknowledgeErrorCode: listIn(partition, 'acknowledgementBatches').length > 0 ? error.errorName : 'NONE',
+      highWatermark: -1n,
+      committedOffset: -1n,
+      records: noRecords,
     })),
-  };
+  }));
+  const groups = listIn(request, 'groups').map((group) => ({ groupId: group['groupId'], ...withPartitionErrors(group, error) }));
+  return { topics, responses: topics, groups };
 }
 
-/** Splits a request into the part that gets the error and the part that the broker executes. */
-function splitRequest(request: RequestFields, isAffected: (item: unknown) => boolean): [failing: RequestFields, rest: RequestFields] {
-  const [failing, rest] = [{ ...request }, { ...request }] as [Record<string, unknown>, Record<string, unknown>];
-  for (const field of topicFields) {
-    const items = request[field];
-    if (!Array.isArray(items)) continue;
-    failing[field] = items.filter(isAffected);
-    rest[field] = items.filter((item) => !isAffected(item));
-  }
-  return [failing, rest];
+/** Removes the selected partitions from a share session, so that the broker locks none of their records. */
+function withoutShareFetchOf(selected: Fields, rest: Fields): Fields {
+  const forgotten = listIn(selected, 'topics').map((topic) => ({ ...topic, partitions: listIn(topic, 'partitions').map(partitionIn) }));
+  return { ...rest, forgottenTopicsData: [...listIn(rest, 'forgottenTopicsData'), ...forgotten] };
 }
 
-function hasTopics(request: RequestFields): boolean {
-  return topicFields.some((field) => arrayOrEmpty(request[field]).length > 0);
-}
-
-/** Merges two responses of the same API: concatenates their lists, and copies other fields from the successful response. */
-function mergeResponses(served: HandlerResult<Api>, failed: HandlerResult<Api>): HandlerResult<Api> {
+/** Merges two responses of the same API, with one entry for each group and topic. Other fields come from the served response. */
+function mergeResponses(served: HandlerResult<Api>, failed: HandlerResult<Api>, nameOf: NameOf): HandlerResult<Api> {
   if (served === null || served === 'close' || failed === null || failed === 'close') return failed;
-  const [first, second] = [served, failed] as unknown as [RequestFields, RequestFields];
-  const lists = Object.entries(second).filter(([, value]) => Array.isArray(value));
-  return {
-    ...first,
-    ...Object.fromEntries(lists.map(([name, value]) => [name, [...arrayOrEmpty(first[name]), ...arrayOrEmpty(value)]])),
-  } as never;
-}
-
-function arrayOrEmpty(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : [];
-}
-
-function topicNameIn(item: unknown, nameOf: (topicId: string) => string | undefined): string | undefined {
-  if (typeof item === 'string') return item;
-  const { name, topic, topicId, resourceType, resourceName } = item as Readonly<Record<string, string | number | null | undefined>>;
-  if (resourceType !== undefined) return resourceType === configResourceCodes.topic ? String(resourceName) : undefined;
-  const topLevel = name || topic;
-  if (topLevel) return String(topLevel);
-  return typeof topicId === 'string' ? nameOf(topicId) : undefined;
+  const keyOf = (item: Fields) => item['groupId'] ?? topicNameIn(item, nameOf) ?? item;
+  const merged: Record<string, unknown> = { ...(served as Fields) };
+  for (const field of Object.keys(failed as Fields)) {
+    const entries = [...listIn(merged, field)];
+    for (const entry of listIn(failed as Fields, field)) {
+      const index = entries.findIndex((other) => keyOf(other) === keyOf(entry));
+      if (index < 0) entries.push(entry);
+      else entries[index] = mergeResponses(entries[index]!, entry, nameOf) as Fields;
+    }
+    if (entries.length > 0) merged[field] = entries;
+  }
+  return merged;
 }

@@ -1,12 +1,13 @@
 import type { InterceptedRequest, Interceptor, Outcome } from '#broker';
 import { type Clock, sleep } from '#platform';
 import { KafkaError } from '#protocol';
-import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import type { ClientConnection } from '#transport';
 import type { ClientActivity } from './client-activity.ts';
-import { createErrorResponse, topicsInRequest } from './error-response.ts';
+import { createErrorResponse, isIncrementalFetch } from './error-response.ts';
 import { ActiveFault, type Fault, type Injection } from './fault.ts';
 import { type RecordedRequest, type RequestFilter, RequestRecorder } from './recorded-requests.ts';
+import { topicsInRequest } from './selection.ts';
+import { SharePartitions, withRequest } from './share-partitions.ts';
 
 /** Injects faults into the requests of a cluster, and stores the requests of clients. */
 export class FaultInjector {
@@ -18,6 +19,7 @@ export class FaultInjector {
   readonly #clients: ClientActivity;
   #injections: ActiveFault[] = [];
   readonly #recorded = new RequestRecorder();
+  readonly #sharePartitions = new SharePartitions();
   /** The last delayed request of each connection. Later requests on the same connection wait for it, so that their order is preserved. */
   readonly #delayed = new WeakMap<ClientConnection, Promise<unknown>>();
 
@@ -79,11 +81,13 @@ export class FaultInjector {
     return { ...received, serve };
   }
 
-  #serve(broker: number, received: InterceptedRequest, topics: readonly string[], isFromBroker: boolean): Outcome {
+  #serve(broker: number, sent: InterceptedRequest, topics: readonly string[], isFromBroker: boolean): Outcome {
+    const selectsTopic = this.#injections.some(({ fault }) => fault.topic !== undefined);
+    const received = isFromBroker ? sent : this.#sharePartitions.listAll(sent, selectsTopic);
     const isInSession = isIncrementalFetch(received);
-    const activeFaults = this.#injections.filter((fault) => fault.matches(broker, received, topics, { isFromBroker, isInSession }));
+    const activeFaults = this.#injections.filter((fault) => fault.matches(broker, received, this.#nameOf, { isFromBroker, isInSession }));
     const earlierRequest = this.#delayed.get(received.connection);
-    if (!isFromBroker) this.#recorded.record(this.#clock.now(), broker, received, topics, activeFaults);
+    if (!isFromBroker) this.#recorded.record(this.#clock.now(), broker, sent, topics, activeFaults);
     if (activeFaults.length === 0 && earlierRequest === undefined) return received.serve();
     // Do not count an error fault for an incremental fetch. The client repeats the rejected fetch as a full fetch, which is counted
     // instead.
@@ -126,13 +130,9 @@ export class FaultInjector {
       return response instanceof Promise ? response.then(() => 'close' as const) : 'close';
     }
     const error = new KafkaError(fault.error!, `${fault.error} was injected`);
-    return createErrorResponse(received, error, fault.topic, this.#nameOf);
+    // Apply the other errors to the rest of the request, because they may select other partitions or groups.
+    const others = activeFaults.filter((other) => other.kind === 'error' && other.fault !== fault);
+    const serve: InterceptedRequest['serve'] = (rest = received.request) => this.#applyFault(withRequest(received, rest), others);
+    return createErrorResponse({ ...received, serve }, error, fault, this.#nameOf);
   }
-}
-
-/** True for an incremental fetch, which contains only changed partitions (KIP-227). */
-function isIncrementalFetch({ api, request }: InterceptedRequest): boolean {
-  if (api.name !== 'Fetch') return false;
-  const { sessionId, sessionEpoch } = request as unknown as FetchRequest;
-  return sessionId !== 0 && sessionEpoch > 0;
 }

@@ -1,6 +1,8 @@
 import type { InterceptedRequest } from '#broker';
 import type { ApiName, ErrorName } from '#protocol';
 import { matchesClientId } from '../arguments/names.ts';
+import { describesPartitions } from './error-response.ts';
+import { type Fields, type NameOf, splitRequest } from './selection.ts';
 
 /** A fault to inject, and the requests that it applies to. */
 export interface Fault {
@@ -24,6 +26,10 @@ export interface Fault {
   readonly broker?: number;
   /** Affect only requests that contain this topic. Other topics in the same request do not get the error. */
   readonly topic?: string;
+  /** Affect only requests that contain this partition of `topic`. Other partitions in the same request do not get the error. */
+  readonly partition?: number;
+  /** Affect only requests that contain this group id. Other groups in the same request do not get the error. */
+  readonly group?: string;
   /** Affect only requests with this client id. To affect requests of a broker to other brokers, use its client id, as in 'broker-2'. */
   readonly clientId?: string | RegExp;
 }
@@ -59,15 +65,16 @@ export class ActiveFault implements Injection {
 
   matches(
     broker: number,
-    { api, clientId }: InterceptedRequest,
-    topics: readonly string[],
+    { api, clientId, request }: InterceptedRequest,
+    nameOf: NameOf,
     from: { isFromBroker: boolean; isInSession: boolean },
   ): boolean {
     const { fault } = this;
     if (fault.api !== undefined && fault.api !== api.name) return false;
     if (fault.broker !== undefined && fault.broker !== broker) return false;
-    const mayContainTopic = from.isInSession && fault.error !== undefined;
-    if (fault.topic !== undefined && !topics.includes(fault.topic) && !mayContainTopic) return false;
+    const mayContainTopic = from.isInSession && fault.error !== undefined && fault.group === undefined;
+    const selection = describesPartitions(api.name) ? { ...fault, partition: undefined } : fault;
+    if (!mayContainTopic && splitRequest(request as Fields, selection, nameOf).selected === undefined) return false;
     if (fault.clientId === undefined) return !from.isFromBroker;
     return from.isFromBroker ? fault.clientId === clientId : matchesClientId(clientId, fault.clientId);
   }

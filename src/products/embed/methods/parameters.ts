@@ -90,6 +90,8 @@ export const fault = options<Fault>(
     delayMs: milliseconds,
     drop: oneOf(true, false, 'response'),
     times: integer(1),
+    partition,
+    group: text,
   },
   (value, name) => {
     const { error, delayMs, drop = false } = value;
@@ -97,6 +99,8 @@ export const fault = options<Fault>(
       throw new OptionError(name, value, 'this fault has no effect', 'Set error, delayMs or drop');
     if (error !== undefined && drop !== false)
       throw new OptionError(`${name}.drop`, drop, 'cannot be combined with error', 'Remove one of the two');
+    if (value.partition !== undefined && value.topic === undefined)
+      throw new OptionError(`${name}.partition`, value.partition, 'needs a topic', 'Set topic too');
   },
 );
 

@@ -121,7 +121,7 @@ export function onWrite({ trace }: Stage, topic: string, number: number, handle:
 /** With acks=0, a broker can report an error only by closing the connection. */
 export function reject({ cluster }: Stage, received: InterceptedRequest, topic: string | undefined, error: ErrorName): Outcome {
   if ((received.request as ProduceRequest).acks === 0) return 'close';
-  return createErrorResponse(received, new KafkaError(error), topic, (topicId) => cluster.image.topics.byId(topicId)?.name);
+  return createErrorResponse(received, new KafkaError(error), { topic }, (topicId) => cluster.image.topics.byId(topicId)?.name);
 }
 
 /** Waits until the service retries its last write. */
