@@ -62,8 +62,8 @@ const options: TypeDocOptions & PluginOptions = {
 /** Sections that only repeat a part of the signature: a return type without a comment, and parameters without descriptions. */
 const repeatedSignature = /^#+ (?:Get Signature|Returns\n\n.*(?=\n\n(?:#|\*\*\*))|Parameters\n\n\| Parameter \| Type \|(?:\n\|.*)+)\n\n/gm;
 
-/** Modifiers that almost every member has, and sections about the built-in types that a class extends. */
-const noise = /`(?:readonly|optional)` |^#+ (?:Implements|Implementation of|Overrides)\n\n.*\n\n/gm;
+/** Modifiers that almost every member has, sections about the hierarchy of types, and rules above headings that have their own. */
+const noise = /`(?:readonly|optional)` |^#+ (?:Extended by|Implements|Implementation of|Overrides)\n\n(?:.+\n)+\n|^\*\*\*\n\n(?=## )/gm;
 
 /** Takes a few seconds. @throws if a method lacks an example, or if an example has the name of no member */
 export async function renderLibraryPage(): Promise<string> {
