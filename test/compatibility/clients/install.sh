@@ -6,6 +6,7 @@
 #   maven           only a JDK and Maven
 #   gradle          these two, and Gradle
 #   python, go      the Kafka clients for these languages
+#   rust            the crates of the Rust example in docs/any-language.md. It needs Cargo
 #   postgres        PostgreSQL, and NestJS and pg for the services that use it
 #   linters         ShellCheck, ruff, mypy and Checkstyle, for `npm run linters`. It needs Python and Go
 #   kcat, chromium, prometheus
@@ -20,7 +21,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 parts=" ${*:-all} "
 for part in "$@"; do
   [[ $part != --help ]] || { sed -n '2,/^set/s/^# //p' install.sh && exit; }
-  [[ $part =~ ^(system|java|maven|gradle|python|go|postgres|linters|kcat|chromium|prometheus|all|testcontainers|arm64|docker|kubernetes|server)$ ]] && continue
+  [[ $part =~ ^(system|java|maven|gradle|python|go|rust|postgres|linters|kcat|chromium|prometheus|all|testcontainers|arm64|docker|kubernetes|server)$ ]] && continue
   { echo "There is no part \"$part\"." && sed -n '2,/^set/s/^# //p' install.sh; } >&2
   exit 2
 done
@@ -100,6 +101,15 @@ install_go_clients() {
   command -v go > /dev/null || { missing "franz-go, kafka-go and sarama: need go 1.26 or later"; return; }
   mkdir -p .cache/go
   (cd go && go mod download && go build -o ../.cache/go/ ./...) > .cache/go.log 2>&1 || missing "franz-go, kafka-go and sarama: see .cache/go.log"
+}
+
+# Compiles the crates with an empty test, so that the tests compile only their example.
+install_rust_crates() {
+  command -v cargo > /dev/null || { missing 'rskafka: need Rust 1.85 or later, with cargo'; return; }
+  cat rust/Cargo.{toml,lock} <(cargo --version) | cmp -s - .cache/rust/.installed && return
+  mkdir -p .cache/rust/tests && cp rust/Cargo.{toml,lock} .cache/rust/ && : > .cache/rust/tests/orders.rs
+  (cd .cache/rust && cargo test --locked --no-run --target-dir target) > .cache/rust.log 2>&1 &&
+    cat rust/Cargo.{toml,lock} <(cargo --version) > .cache/rust/.installed || missing 'rskafka: see .cache/rust.log'
 }
 
 install_debian_programs_and_jars() {
@@ -268,6 +278,10 @@ if wants system; then
   [ "$(uname)" != Linux ] || debian_package iproute2 ip
   [ "$(uname)" != Linux ] || debian_package gcc cc libc6-dev
   [ "$(uname)" != Linux ] || debian_package faketime faketime
+fi
+if wants rust; then
+  [ "$(uname)" != Linux ] || debian_package gcc cc libc6-dev
+  install_rust_crates &
 fi
 if wants java || wants maven || wants gradle || wants linters; then
   debian_package default-jdk-headless javac

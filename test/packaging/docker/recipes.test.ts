@@ -43,6 +43,20 @@ test('the `docker run` of deployment.md starts a broker for clients on this mach
   expect(await roundTrip('localhost:9092')).toEqual(['localhost:9092']);
 });
 
+test('the `docker run` of any-language.md offers the control port to this machine', async () => {
+  const [, flags, command] = /^docker run (.*) \S*kafka-lite-cluster\S* (up .*)$/.exec(recipesOf('docs/any-language.md')[0]!)!;
+  const control = async (name: string, body: object) =>
+    (await fetch(`http://localhost:9095/${name}`, { method: 'POST', body: JSON.stringify(body) })).json();
+  const cluster = await Container.run({ flags: flags!.split(' '), command: command!.split(' ') });
+  await cluster.untilHealthy();
+
+  await control('inject', { fault: { api: 'Produce', error: 'NOT_LEADER_OR_FOLLOWER', times: 1 } });
+
+  expect(await roundTrip('localhost:9092')).toEqual(['localhost:9092', 'localhost:9093', 'localhost:9094']);
+  expect(await control('faultHits', { injection: 0 })).toEqual({ result: 1 });
+  expect(await control('reset', {})).toEqual({ result: {} });
+});
+
 test('the Compose file of deployment.md serves clients on this machine and in containers', async () => {
   const project = createProject(recipesOf('docs/operating/deployment.md')[1]!);
 
