@@ -1,4 +1,5 @@
 import asyncio
+import json
 import multiprocessing
 import os
 import socket
@@ -6,6 +7,8 @@ import subprocess
 import sys
 import threading
 from contextlib import closing
+from datetime import timedelta
+from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
@@ -130,6 +133,66 @@ def test_a_fault_lasts_until_the_end_of_its_block(kafka: KafkaCluster) -> None:
 
     assert [record.value for record in kafka.records("orders")] == [b"accepted"]
     assert "client rdkafka got INVALID_RECORD for Produce of orders" in kafka.report()
+
+
+def test_a_fault_selects_a_partition_or_a_group(kafka: KafkaCluster) -> None:
+    of_partition = kafka.inject(api="Produce", error="INVALID_RECORD", topic="orders", partition=1)
+    of_group = kafka.inject(api="Produce", error="INVALID_RECORD", group="shop")
+    producer = Producer({**kafka.client_config(), "client.id": "till"})
+
+    for partition in (0, 1):
+        producer.produce("orders", "tea", partition=partition)
+        producer.flush()
+    of_partition.close()
+
+    assert [record.partition for record in kafka.records("orders")] == [0]
+    assert (of_partition.hits, of_group.hits) == (1, 0)
+    first, second = kafka.requests(api="Produce", broker=1, topic="orders", client_id="till")
+    assert (first.client_id, first.topics, first.request["acks"]) == ("till", ["orders"], -1)
+    assert (first.fault, second.fault) == (None, "error")
+    assert kafka.requests(client_id="other") == []
+
+
+def test_the_clock_advances_and_the_control_port_shows_it(kafka: KafkaCluster) -> None:
+    before = kafka.now()
+
+    kafka.advance_time(timedelta(hours=1))
+
+    with closing(HTTPConnection(kafka.control_url.removeprefix("http://"))) as connection:
+        connection.request("POST", "/now", "{}")
+        shown = json.load(connection.getresponse())["result"]
+    assert before + 3_600_000 <= shown <= kafka.now() < before + 3_660_000
+
+
+@pytest.mark.kafka(brokers=3, topics={"orders": 2})
+@pytest.mark.parametrize("outage", ["pause", "everyone", "brokers"])
+def test_produce_avoids_a_paused_or_isolated_broker(kafka: KafkaCluster, outage: str) -> None:
+    kafka.move_leader("orders", 1, 1)
+    assert kafka.wait_for_leader("orders", 1, broker=1) == 1
+
+    if outage == "pause":
+        kafka.pause_broker(1)
+    else:
+        kafka.isolate_broker(1, from_="brokers" if outage == "brokers" else "everyone")
+    kafka.produce("orders", "tea", partition=1)
+
+    assert kafka.http_url == f"http://{kafka.bootstrap_servers.split(',')[1]}"
+    kafka.heal_broker(1)
+    assert kafka.http_url == f"http://{kafka.bootstrap_servers.split(',')[0]}"
+    assert kafka.wait_for_leader("orders", 1, other_than=1) in (2, 3)
+
+
+def test_a_slow_broker_responds_late_and_a_paused_one_is_reported(kafka: KafkaCluster) -> None:
+    kafka.slow_broker(1, delay_ms=200)
+    before = kafka.now()
+    Producer(kafka.client_config()).list_topics(timeout=30)
+    assert kafka.now() - before >= 200
+
+    kafka.pause_broker(1)
+    with pytest.raises(ClusterError, match="paused or isolated"):
+        kafka.records("orders")
+    kafka.reset(["orders"])
+    assert kafka.records("orders") == []
 
 
 def test_reset_deletes_topics_and_groups_and_starts_brokers(kafka: KafkaCluster) -> None:

@@ -2,6 +2,17 @@
 
 from ._cluster import ClusterOptions, KafkaCluster, Schemas, Topics
 from ._errors import ClusterError
+from ._faults import Injection, RecordedRequest
 from ._records import Position, Record
 
-__all__ = ["ClusterError", "ClusterOptions", "KafkaCluster", "Position", "Record", "Schemas", "Topics"]
+__all__ = [
+    "ClusterError",
+    "ClusterOptions",
+    "Injection",
+    "KafkaCluster",
+    "Position",
+    "Record",
+    "RecordedRequest",
+    "Schemas",
+    "Topics",
+]

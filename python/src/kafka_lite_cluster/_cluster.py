@@ -5,14 +5,15 @@ import os
 import sys
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
+from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar, Union, cast
 from urllib.parse import quote
 
 from ._connections import Connections
 from ._database import wrap_database
 from ._errors import ClusterError, timeout_error
+from ._faults import Injection, RecordedRequest
 from ._program import ClusterProcess
 from ._records import Position, Record, decode_record, encode, encode_value, names_schema
 from ._services import Service, Services
@@ -83,7 +84,10 @@ class KafkaCluster:
         self._process: ClusterProcess | None = None
         self._addresses: list[str] = []
         self._scheme = "http"
+        self._control_url = ""
         self._stopped: set[int] = set()
+        self._paused: set[int] = set()
+        self._isolated: set[int] = set()
         self._settings: dict[str | None, Any] = {}
         self._connections = Connections()
         self._services = Services()
@@ -121,6 +125,7 @@ class KafkaCluster:
             raise
         self._addresses = started["bootstrapServers"].split(",")
         self._scheme = started["http"].partition(":")[0]
+        self._control_url = started["controlUrl"]
         return self
 
     def close(self) -> None:
@@ -129,7 +134,7 @@ class KafkaCluster:
             self._stop_services()
         finally:
             process, self._process = self._process, None
-            self._stopped.clear()
+            self._forget_broker_states()
             self._settings.clear()
             self._connections.close()
             if process is not None:
@@ -151,6 +156,12 @@ class KafkaCluster:
         """The URL of the schema registry, on the first broker that is running."""
         return self.http_url
 
+    @property
+    def control_url(self) -> str:
+        """The URL of the control port, on which other programs call the operations of this cluster over HTTP."""
+        self._running()
+        return self._control_url
+
     def client_config(self, user: str | None = None) -> dict[str, Any]:
         """The settings for confluent-kafka. With the option `security`, they include the CA and the user's login."""
         return dict(self._client_settings(user)["librdkafka"])
@@ -162,7 +173,7 @@ class KafkaCluster:
         `topics` and `schemas` exist in addition, until the next reset. They replace initial ones with the same names.
         """
         self._running().call("reset", topics=topics, schemas=schemas or {})
-        self._stopped.clear()
+        self._forget_broker_states()
 
     def create_topics(self, topics: Topics) -> None:
         """Creates topics. Returns when all brokers know them."""
@@ -172,11 +183,55 @@ class KafkaCluster:
         """Shuts a broker down cleanly, or like `kill -9`. The broker keeps its data and its port."""
         self._running().call("killBroker" if kill else "stopBroker", broker=broker)
         self._stopped.add(broker)
+        self._paused.discard(broker)
 
     def start_broker(self, broker: int) -> None:
         """Starts a stopped broker. Returns when it is part of the cluster again, which needs a majority of brokers."""
         self._stopped.discard(broker)
         self._running().call("startBroker", broker=broker)
+
+    def pause_broker(self, broker: int) -> None:
+        """Pauses a broker like SIGSTOP: its connections stay open, but get no responses.
+
+        After 1 s, other brokers become the leaders of its partitions.
+        """
+        self._running().call("pauseBroker", broker=broker)
+        self._paused.add(broker)
+
+    def resume_broker(self, broker: int) -> None:
+        """Ends the pause of a broker."""
+        self._running().call("resumeBroker", broker=broker)
+        self._paused.discard(broker)
+
+    def isolate_broker(self, broker: int, *, from_: Literal["everyone", "brokers"] = "everyone") -> None:
+        """Cuts a broker off from clients and other brokers, or only from other brokers. The broker keeps running."""
+        self._running().call("isolateBroker", broker=broker, **{"from": from_})
+        self._isolated.add(broker)
+
+    def slow_broker(self, broker: int, *, delay_ms: int) -> None:
+        """Delays everything that a broker receives. 0 removes the delay."""
+        self._running().call("slowBroker", broker=broker, delayMs=delay_ms)
+
+    def heal_broker(self, broker: int) -> None:
+        """Ends the pause, the isolation and the delay of a broker."""
+        self._running().call("healBroker", broker=broker)
+        self._paused.discard(broker)
+        self._isolated.discard(broker)
+
+    def move_leader(self, topic: str, partition: int, broker: int) -> None:
+        """Makes a broker the leader of a partition. Returns when all brokers know the new leader."""
+        self._wait("move_leader", "moveLeader", topic=topic, partition=partition, broker=broker)
+
+    def now(self) -> int:
+        """The brokers' wall clock, in milliseconds since 1970, like the timestamps of records."""
+        return int(self._running().call("now"))
+
+    def advance_time(self, duration: timedelta) -> None:
+        """Advances the brokers' wall clock, and runs the retention, compaction and timeouts that become due.
+
+        Session timeouts and the clocks of clients are not affected.
+        """
+        self._running().call("advanceTime", ms=round(duration / timedelta(milliseconds=1)))
 
     def produce(
         self,
@@ -271,6 +326,22 @@ class KafkaCluster:
         wait = _without_none(topic=topic, timeout=round(timeout * 1000))
         self._wait("wait_for_lag", "waitForLag", group=group, lag=lag, wait=wait)
 
+    def wait_for_leader(
+        self,
+        topic: str,
+        partition: int = 0,
+        *,
+        broker: int | None = None,
+        other_than: int | None = None,
+        timeout: float = 10,
+    ) -> int:
+        """Waits until a partition has a leader that all running brokers know, and returns its id.
+
+        The leader must be `broker`, and must not be `other_than`. Raises TimeoutError after `timeout` seconds.
+        """
+        wait = _without_none(partition=partition, broker=broker, timeout=round(timeout * 1000), **{"not": other_than})
+        return int(self._wait("wait_for_leader", "waitForLeader", topic=topic, wait=wait))
+
     def inject(
         self,
         *,
@@ -281,21 +352,35 @@ class KafkaCluster:
         times: int | None = None,
         broker: int | None = None,
         topic: str | None = None,
+        partition: int | None = None,
+        group: str | None = None,
         client_id: str | None = None,
-    ) -> AbstractContextManager[object]:
+    ) -> Injection:
         """Injects a fault into the requests of Kafka clients: `inject(api="Produce", error="NOT_ENOUGH_REPLICAS")`.
 
-        `api`, `broker`, `topic` and `client_id` select the requests.
+        `api`, `broker`, `topic`, its `partition`, `group` and `client_id` select the requests.
         `drop=True` closes the connection instead of executing a request, and `drop="response"` after executing it.
         The fault ends after `times` requests, at the end of its `with` block, or with the next reset.
         """
         effect = _without_none(error=error, delayMs=delay_ms, drop=drop, times=times)
-        selection = _without_none(api=api, broker=broker, topic=topic, clientId=client_id)
+        selection = _without_none(
+            api=api, broker=broker, topic=topic, partition=partition, group=group, clientId=client_id
+        )
         process = self._running()
-        injection = process.call("inject", fault={**effect, **selection})
-        removal = ExitStack()
-        removal.callback(process.call, "removeFault", injection=injection)
-        return removal
+        return Injection(process, process.call("inject", fault={**effect, **selection}))
+
+    def requests(
+        self,
+        *,
+        api: str | None = None,
+        broker: int | None = None,
+        topic: str | None = None,
+        client_id: str | None = None,
+    ) -> list[RecordedRequest]:
+        """Lists the matching requests of Kafka clients since the last reset. The cluster keeps the last 10,000."""
+        selection = _without_none(api=api, broker=broker, topic=topic, clientId=client_id)
+        found = self._running().call("requests", filter=selection)
+        return [RecordedRequest(client_id=each.pop("clientId"), **each) for each in found]
 
     def database(self, store: _Store, *, error: Callable[[], BaseException] | None = None) -> _Store:
         """Wraps an object that stands for the service's database, such as a dict. Give the result to the service.
@@ -388,11 +473,17 @@ class KafkaCluster:
             self._settings[user] = self._running().call("clientSettings", user=user)
         return self._settings[user]
 
+    def _forget_broker_states(self) -> None:
+        for brokers in (self._stopped, self._paused, self._isolated):
+            brokers.clear()
+
     def _http_address(self) -> str:
         self._running()
         for broker, address in enumerate(self._addresses, start=1):
-            if broker not in self._stopped:
+            if broker not in self._stopped | self._paused | self._isolated:
                 return address
+        if len(self._stopped) < len(self._addresses):
+            raise ClusterError("All running brokers are paused or isolated. Call heal_broker() or reset() first.")
         raise ClusterError("All brokers are stopped. Call start_broker() or reset() first.")
 
     def _running(self) -> ClusterProcess:
