@@ -9,7 +9,7 @@ describe.each(['Maven', 'Gradle'] as const)('a new %s project with the examples 
     const build = await project.test(tool);
 
     expectPassed(build);
-    expect(Object.keys(build.classes).sort()).toEqual(['ImportingTest', 'PricesTest', 'ProducerTest', 'WalletTest']);
+    expect(Object.keys(build.classes).sort()).toEqual(['ImportingTest', 'OutageTest', 'PricesTest', 'ProducerTest', 'WalletTest']);
   });
 
   test('fails with the story of the guide if the test is explored', async () => {

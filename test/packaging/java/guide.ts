@@ -41,6 +41,7 @@ export function fixWallet(project: JavaProject): void {
 export function expectStory(build: Build, lines: readonly string[]): void {
   expect(build.classes, endOf(build)).toEqual({
     WalletTest: 'failed',
+    OutageTest: 'passed',
     ProducerTest: 'passed',
     PricesTest: 'passed',
     ImportingTest: 'passed',

@@ -17,7 +17,7 @@ const maxResponseBytes = 64 * 1024 * 1024;
 /** Returns the URL of the HTTP API on the first broker that is running. @throws Error if there is none */
 export function findHttpUrl(cluster: KafkaCluster): string {
   const running = cluster.ports.map((_, index) => cluster.broker(index + 1)).find(({ state }) => state === 'running');
-  if (running === undefined) throw new Error('All brokers are stopped. Start one first.');
+  if (running === undefined) throw new Error('All brokers are stopped, paused or isolated. Start or heal one first.');
   return `${new URL(cluster.httpUrl).protocol}//${running.address}`;
 }
 

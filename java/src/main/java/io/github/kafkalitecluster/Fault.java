@@ -44,6 +44,16 @@ public final class Fault {
         return with("topic", name);
     }
 
+    /** Selects the requests that name this partition of the {@link #topic}. Other partitions are served normally. */
+    public Fault partition(int partition) {
+        return with("partition", partition);
+    }
+
+    /** Selects the requests that name this group. */
+    public Fault group(String group) {
+        return with("group", group);
+    }
+
     /** Selects the requests to one broker. */
     public Fault broker(int id) {
         return with("broker", id);

@@ -2,21 +2,25 @@ package io.github.kafkalitecluster;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
+import com.google.gson.JsonDeserializer;
 import com.google.gson.JsonElement;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import java.io.IOException;
 import java.math.BigInteger;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** The JSON of the cluster's process. The jar has its own copy of Gson, in another package. */
 final class Json {
+    private static final JsonDeserializer<Instant> INSTANT = (ms, type, all) -> Instant.ofEpochMilli(ms.getAsLong());
     private static final Gson GSON = new GsonBuilder()
             .serializeNulls()
             .disableHtmlEscaping()
             .setStrictness(Strictness.STRICT)
             .setObjectToNumberStrategy(Json::readNumber)
+            .registerTypeAdapter(Instant.class, INSTANT)
             .create();
 
     private Json() {}

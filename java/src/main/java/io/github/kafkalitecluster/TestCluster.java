@@ -4,6 +4,7 @@ import com.google.gson.JsonElement;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -22,7 +23,7 @@ import java.util.function.Supplier;
 public sealed class TestCluster permits OwnedCluster, ManagedCluster {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    private record Started(String bootstrapServers) {}
+    private record Started(String bootstrapServers, String controlUrl) {}
 
     private record ClientSettings(HashMap<String, Object> java) {}
 
@@ -67,6 +68,11 @@ public sealed class TestCluster permits OwnedCluster, ManagedCluster {
     /** Returns the value for {@code schema.registry.url}. */
     public String schemaRegistryUrl() {
         return httpUrl();
+    }
+
+    /** Returns the URL of the control port, on which other programs call the operations of this cluster over HTTP. */
+    public String controlUrl() {
+        return started.controlUrl();
     }
 
     /** Returns a new map with the settings with which Kafka's clients connect. */
@@ -144,10 +150,50 @@ public sealed class TestCluster permits OwnedCluster, ManagedCluster {
         call("waitForLag", "group", group, "lag", lag, "wait", waitOptions(timeout));
     }
 
+    /** Waits until a partition has a leader that all running brokers know, and returns its id. */
+    public int waitForLeader(String topic, int partition) {
+        return waitForLeader(topic, partition, TIMEOUT);
+    }
+
+    /**
+     * Like {@link #waitForLeader(String, int)}, with another timeout. A broker that is stopped, paused or isolated from
+     * everyone does not count as a leader.
+     */
+    public int waitForLeader(String topic, int partition, Duration timeout) {
+        var wait = Map.of("partition", partition, "timeout", timeout.toMillis());
+        return call("waitForLeader", "topic", topic, "wait", wait).getAsInt();
+    }
+
+    /** Waits until a broker other than this one is the leader of a partition, and returns its id. */
+    public int waitForLeaderOtherThan(String topic, int partition, int broker, Duration timeout) {
+        var wait = Map.of("partition", partition, "not", broker, "timeout", timeout.toMillis());
+        return call("waitForLeader", "topic", topic, "wait", wait).getAsInt();
+    }
+
     /** Injects a fault into the requests of Kafka clients. Close the result to end the fault. */
     public Injection inject(Fault fault) {
         JsonElement injection = call("inject", "fault", fault.fields);
-        return () -> call("removeFault", "injection", injection);
+        return new Injection() {
+            @Override
+            public int hits() {
+                return call("faultHits", "injection", injection).getAsInt();
+            }
+
+            @Override
+            public void close() {
+                call("removeFault", "injection", injection);
+            }
+        };
+    }
+
+    /** Lists the requests of Kafka clients since the last reset. The cluster keeps the last 10,000. */
+    public List<RecordedRequest> requests() {
+        return requests(null);
+    }
+
+    /** Like {@link #requests()}, for one API, such as {@code Produce}. */
+    public List<RecordedRequest> requests(String api) {
+        return List.of(Json.read(call("requests", "filter", Json.object("api", api)), RecordedRequest[].class));
     }
 
     /** Shuts a broker down cleanly. The broker keeps its data and its port. Ids start at 1. */
@@ -163,6 +209,57 @@ public sealed class TestCluster permits OwnedCluster, ManagedCluster {
     /** Starts a stopped broker. Returns when it is part of the cluster again, which needs a majority of brokers. */
     public void startBroker(int id) {
         call("startBroker", "broker", id);
+    }
+
+    /**
+     * Pauses a broker like SIGSTOP: its connections stay open, but get no responses. After 1 s, other brokers become
+     * the leaders of its partitions.
+     */
+    public void pauseBroker(int id) {
+        call("pauseBroker", "broker", id);
+    }
+
+    /** Ends the pause of a broker. */
+    public void resumeBroker(int id) {
+        call("resumeBroker", "broker", id);
+    }
+
+    /** Cuts a broker off from clients and other brokers. The broker keeps running. */
+    public void isolateBroker(int id) {
+        call("isolateBroker", "broker", id);
+    }
+
+    /** Cuts a broker off from other brokers. Clients still reach it. */
+    public void isolateBrokerFromBrokers(int id) {
+        call("isolateBroker", "broker", id, "from", "brokers");
+    }
+
+    /** Delays everything that a broker receives. Zero removes the delay. */
+    public void slowBroker(int id, Duration delay) {
+        call("slowBroker", "broker", id, "delayMs", delay.toMillis());
+    }
+
+    /** Ends the pause, the isolation and the delay of a broker. */
+    public void healBroker(int id) {
+        call("healBroker", "broker", id);
+    }
+
+    /** Makes a broker the leader of a partition. Returns when all brokers know the new leader. */
+    public void moveLeader(String topic, int partition, int broker) {
+        call("moveLeader", "topic", topic, "partition", partition, "broker", broker);
+    }
+
+    /** Returns the brokers' wall clock. */
+    public Instant now() {
+        return Json.read(call("now"), Instant.class);
+    }
+
+    /**
+     * Advances the brokers' wall clock, and runs the retention, compaction and timeouts that become due. Session
+     * timeouts and the clocks of clients are not affected.
+     */
+    public void advanceTime(Duration duration) {
+        call("advanceTime", "ms", duration.toMillis());
     }
 
     /**
