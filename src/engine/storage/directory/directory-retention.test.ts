@@ -120,6 +120,20 @@ test('the limit for all logs shortens only the largest topic, and says so', asyn
   expect(lines).toContain('deleting segments that exceed log.retention.total.size');
 });
 
+test('the limit holds if it takes less than a segment from each of many partitions', async () => {
+  const { directory, write, settle } = await start();
+  const logs: PartitionLog[] = [];
+  for (let partition = 0; partition < 16; partition++) {
+    logs.push(await directory.createPartition('wide', partition, topicId, { ...defaultLogConfig, segmentBytes: mib }));
+    await write(logs.at(-1)!, 1.5);
+  }
+
+  directory.retention.setTotalSize({ bytes: 16 * mib });
+  await settle();
+
+  expect(logs.reduce((bytes, log) => bytes + log.retainedBytes, 0) / mib).toSatisfy((size: number) => size >= 16 && size <= 17.6);
+});
+
 test('a share of the disk applies as soon as it is set', async () => {
   const { directory, create, write, settle } = await start({}, worldWithDisk(40));
   const log = await create('busy');

@@ -2,7 +2,12 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { findSizeCaps, type SizedLog } from './size-caps.ts';
 
-const log = (topic: string, retainedBytes: number, isShortenable = true) => ({ topic, retainedBytes, isShortenable });
+const log = (topic: string, retainedBytes: number, isShortenable = true) => ({
+  topic,
+  retainedBytes,
+  retainedSegmentBytes: [retainedBytes],
+  isShortenable,
+});
 const sizesAfter = (logs: SizedLog[], limit: number) => {
   const caps = findSizeCaps(logs, limit);
   return logs.map((each) => caps.get(each) ?? each.retainedBytes);
@@ -31,6 +36,23 @@ test('caps never shorten a protected log, or take the logs below the limit', () 
     expect([...findSizeCaps(all, limit)].filter(([{ isShortenable }, cap]) => !isShortenable || cap < 1)).toEqual([]);
     const protectedBytes = sum(all.map(({ isShortenable, retainedBytes }) => (isShortenable ? 0 : retainedBytes)));
     if (protectedBytes < limit / 2) expect(sum(sizes)).toBeLessThanOrEqual(limit + all.length);
+  });
+  fc.assert(property, { seed: 1, numRuns: 500 });
+});
+
+test('whole segments keep a topic at or above its cap, by at most a twentieth and one segment', () => {
+  const partitions = fc.array(fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1, maxLength: 5 }), { minLength: 1, maxLength: 200 });
+  const property = fc.property(partitions, fc.integer({ min: 1, max: 100 }), (drawn, percent) => {
+    const logs = drawn.map((older) => ({ ...log('a', sum(older) + 1), retainedSegmentBytes: [...older, 1] }));
+    const limit = Math.max(2 * logs.length, (sum(logs.map(({ retainedBytes }) => retainedBytes)) * percent) / 100);
+    const caps = findSizeCaps(logs, limit);
+
+    const sizes = logs.map((each) => {
+      const tails = each.retainedSegmentBytes.map((_, index, all) => sum(all.slice(index)));
+      return tails.findLast((bytes) => bytes >= (caps.get(each) ?? each.retainedBytes))!;
+    });
+    if (caps.size > 0) expect(sum(sizes)).toBeGreaterThanOrEqual(limit);
+    expect(sum(sizes)).toBeLessThanOrEqual(1.05 * limit + 100 + logs.length);
   });
   fc.assert(property, { seed: 1, numRuns: 500 });
 });

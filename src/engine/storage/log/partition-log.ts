@@ -241,6 +241,11 @@ export class PartitionLog implements ReplicaLog {
     return this.segments.sizeOfSegmentsFrom(this.logStartOffset);
   }
 
+  /** Bytes of each segment of {@link retainedBytes}, oldest first. */
+  get retainedSegmentBytes(): number[] {
+    return this.segments.segmentsFrom(this.logStartOffset).map(({ size }) => size);
+  }
+
   /** The part of {@link retainedBytes} that log.retention.total.size may not delete now. */
   get keptBytes(): number {
     return this.isShortenable ? this.segments.sizeOfSegmentsFrom(maxOffset(this.#deletableEnd, this.logStartOffset)) : this.retainedBytes;

@@ -212,9 +212,14 @@ export class Segments {
 
   /** Size in bytes of the segment that contains an offset, and of all later ones. */
   sizeOfSegmentsFrom(offset: bigint): number {
-    if (offset >= this.#logEndOffset) return 0;
+    return sizeOf(this.segmentsFrom(offset));
+  }
+
+  /** The segments that have records at or after an offset, and all later ones. */
+  segmentsFrom(offset: bigint): readonly Segment[] {
+    if (offset >= this.#logEndOffset) return [];
     const index = this.#indexOf(offset);
-    return sizeOf(index === 0 ? this.#list : this.#list.slice(index));
+    return index === 0 ? this.#list : this.#list.slice(index);
   }
 
   /** The known damage of all segments, in ascending order. */
