@@ -13,7 +13,7 @@ export function renderInterfaces({ isSmokeTest, comparisons: results }: Interfac
     return `| \`${name}\` | ${cost} | ${ours} | ${reference}${theirs && `: ${theirs}`} | ${ratio} | ${target} |`;
   });
   return `## Our own interfaces
-Apache Kafka has no HTTP API and no \`reset()\`. So each row compares a cost with that of a smaller job, or of a simpler way to do the job. Lower is better.
+Apache Kafka has no HTTP API and no \`reset()\`. So each row compares a cost with that of a smaller job, or of a simpler way to do the job. Lower is better, and the target is the ratio that we aim for. A range in parentheses is that of the rounds.
 Unless a row says otherwise, it has one broker on disk, records of about 100 B, and counts the broker's CPU time.
 
 \`npm run benchmark interfaces NAME\` measures one row.${origin}

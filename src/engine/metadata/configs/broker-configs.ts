@@ -236,7 +236,7 @@ const logConfigs = [
     'log.retention.total.size',
     'string',
     '-1',
-    'Experimental. Limit for all logs of a broker together: a size (10GiB), or a share of the disk (80%); -1 means no limit. Above it, the largest topics lose their oldest records. It never shortens internal topics, topics that are only compacted, or topics with retention.ms=-1. Apache Kafka has no such limit.',
+    'Experimental. Limit for all logs of a broker together: a size (10GiB), or a share of the disk (70%); -1 means no limit. Above it, the largest topics lose their oldest records. It never shortens internal topics, topics that are only compacted, or topics with retention.ms=-1. Apache Kafka has no such limit.',
     { rule: totalSizeRule, ...dynamicConfig },
   ),
   defineConfig(

@@ -159,8 +159,9 @@ export class DirectoryRetention implements SizeLimits {
 
   #findProblem(limitBytes: number, usedBytes: number, keptBytes: number): string | undefined {
     const limit = `${totalSizeConfig} (${formatBytes(limitBytes)})`;
+    const rest = keptBytes > warningShare * limitBytes ? '' : '. It also keeps the guaranteed size of each topic, and deletes only whole segments';
     if (keptBytes > warningShare * limitBytes || usedBytes > toleratedExcess * limitBytes)
-      return `${limit} has too little to delete: the logs take ${formatBytes(usedBytes)}, and ${formatBytes(keptBytes)} of that are protected, or wait for followers or the backup`;
+      return `${limit} has too little to delete: the logs take ${formatBytes(usedBytes)}, and ${formatBytes(keptBytes)} of that are protected, or wait for followers or the backup${rest}`;
     const { freeBytes, totalBytes } = this.#host.monitor.status;
     const possibleBytes = freeBytes === null || totalBytes === null ? limitBytes : usedBytes + spaceForRecords(freeBytes, totalBytes);
     return possibleBytes < limitBytes

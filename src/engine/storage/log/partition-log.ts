@@ -640,8 +640,8 @@ export class PartitionLog implements ReplicaLog {
   #reportDeletion(reason: string, details: object, newStart: bigint): void {
     const { logger, clock } = this.#host;
     const oldest = this.#firstTimestampAt(newStart);
-    const oldestRecord = reason === totalSizeConfig && oldest >= 0n && { oldestRecord: formatTimestamp(Number(oldest)) };
-    const fields = { partition: this.name, ...details, ...oldestRecord, from: String(this.logStartOffset), to: String(newStart) };
+    const oldestKeptRecord = reason === totalSizeConfig && oldest >= 0n && { oldestKeptRecord: formatTimestamp(Number(oldest)) };
+    const fields = { partition: this.name, ...details, ...oldestKeptRecord, from: String(this.logStartOffset), to: String(newStart) };
     const message = `deleting segments that exceed ${reason}`;
     const at = clock.monotonic();
     if (newStart > this.#backedUpEnd) {
