@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
 # npm run test:install [-- PART...]
 #   Installs what the slow tests and the campaigns need. Everything but Debian's packages goes to .cache/. Exits with 1 if something is missing.
-#   system          ip, curl, a C compiler and libfaketime
-#   java            a JDK, Maven, and Apache Kafka with its tools and clients
-#   maven           only a JDK and Maven
-#   gradle          these two, and Gradle
+#   It does not install the toolchains: GCC 16, Java 25, Maven 3.10, Go 1.27, Rust 1.100, and the Python of .python-version.
+#   system          ip, curl and libfaketime. It needs GCC
+#   java            Apache Kafka with its tools and clients. It needs Java and Maven
+#   maven           only checks Java and Maven
+#   gradle          Gradle. It needs Java and Maven
 #   python, go      the Kafka clients for these languages
-#   rust            the crates of the Rust example in docs/any-language.md. It needs Cargo
+#   rust            the crates of the Rust example in docs/any-language.md
 #   postgres        PostgreSQL, and NestJS and pg for the services that use it
-#   linters         ShellCheck, ruff, mypy and Checkstyle, for `npm run linters`. It needs Python and Go
+#   linters         ShellCheck, ruff, mypy and Checkstyle, for `npm run linters`. It needs Python, Go, Java and Maven
 #   kcat, chromium, prometheus
 #   all             these parts, and the programs that only `.ci/run --full` needs. This is the default
 #   testcontainers  for `npm run campaign docker`, together with java and kcat. It needs Python and Go
@@ -29,10 +30,23 @@ done
 [[ $parts != *' server '* ]] || parts+='python prometheus '
 wants() { [[ $parts == *" $1 "* || $parts == *' all '* ]]; }
 minio='minio-server=2025.01.20.14.49.07'
+python="${PYTHON:-python$(< ../../../.python-version)}"
 mkdir -p .cache
 : > .cache/missing
 
 missing() { echo "  $1" >> .cache/missing; }
+
+# toolchain NAME OLDEST COMMAND... fails unless the command prints this version or a later one. Debian's toolchains are too old.
+toolchain() {
+  local found
+  found="$("${@:3}" 2> /dev/null | grep -oE '[0-9]+(\.[0-9]+)*' | head -n 1)"
+  printf '%s\n' "$2" "$found" | sort -CV && return
+  missing "$1 $2 or later: put its ${3##*/} on PATH (found ${found:-none})"
+  return 1
+}
+has_go() { toolchain Go 1.27 go version; }
+has_java_and_maven() { toolchain Java 25 javac -version && toolchain Maven 3.10 mvn -B -v; }
+has_python() { toolchain Python "$(< ../../../.python-version)" "$python" --version; }
 
 # debian_package PACKAGE PROGRAM [MORE ARGUMENTS OF APT] installs the package unless the program exists.
 debian_package() {
@@ -55,9 +69,10 @@ conda_package() {
 # Each mark contains the installed versions, so that a change installs them again.
 install_jars() { # folder with a pom.xml, description
   cmp -s "$1/pom.xml" ".cache/$1/.installed" && return
+  has_java_and_maven || return
   rm -rf ".cache/$1" # Jars of an earlier version would stay on the class path.
   mvn -q -B -f "$1/pom.xml" dependency:copy-dependencies -DoutputDirectory="$PWD/.cache/$1" > ".cache/$1.log" 2>&1 &&
-    cp "$1/pom.xml" ".cache/$1/.installed" || missing "$2: need java 17 and mvn (see .cache/$1.log)"
+    cp "$1/pom.xml" ".cache/$1/.installed" || missing "$2: see .cache/$1.log"
 }
 
 npm_packages() { # folder with a package.json, folder in .cache, description, optional command that completes the installation
@@ -68,9 +83,10 @@ npm_packages() { # folder with a package.json, folder in .cache, description, op
 }
 
 python_packages() { # folder with a requirements.txt, description
-  cmp -s "$1/requirements.txt" ".cache/$1/.installed" && return
-  { python3 -m venv ".cache/$1" && ".cache/$1/bin/pip" install -q --disable-pip-version-check --only-binary :all: -r "$1/requirements.txt"; } > ".cache/$1.log" 2>&1 &&
-    cp "$1/requirements.txt" ".cache/$1/.installed" || missing "$2: need python3 with venv (see .cache/$1.log)"
+  has_python || return
+  cat "$1/requirements.txt" <("$python" --version) | cmp -s - ".cache/$1/.installed" && return
+  { "$python" -m venv --clear "$(cd -P .cache && pwd)/$1" && ".cache/$1/bin/pip" install -q --disable-pip-version-check --only-binary :all: -r "$1/requirements.txt"; } > ".cache/$1.log" 2>&1 &&
+    cat "$1/requirements.txt" <("$python" --version) > ".cache/$1/.installed" || missing "$2: see .cache/$1.log"
 }
 
 # Downloads the prebuilt binding. Without access to GitHub, compiles it against conda-forge's librdkafka, whose version must fit the client.
@@ -85,7 +101,7 @@ install_confluent_binding() {
   mkdir -p build/Release
   # Compile all files as one, so that the headers of V8 are parsed once. common.cc comes first, because it specializes templates.
   printf '#include "%s"\n' src/*.cc | grep -v common.cc > all.cc
-  c++ -include src/common.cc all.cc -std=c++20 -w -shared -fPIC -o build/Release/confluent-kafka-javascript.node \
+  c++ -include src/common.cc all.cc -std=c++23 -w -shared -fPIC -o build/Release/confluent-kafka-javascript.node \
     -I . -I "$modules/nan" -I "$librdkafka/include/librdkafka" -I "$(dirname "$(find "$node_home" -name node_api.h -print -quit)")" \
     -L "$librdkafka/lib" -Wl,-rpath,"$librdkafka/lib" -lrdkafka -lrdkafka++ && node -e 'require("./")'
 }
@@ -93,19 +109,19 @@ install_confluent_binding() {
 install_java_clients() {
   install_jars java "Apache Kafka's tools"
   if [ -f .cache/java/.installed ]; then
-    javac -cp '.cache/java/*' -d .cache/java-programs java/*.java > .cache/javac.log 2>&1 || missing "programs for Apache Kafka's clients: need a JDK (see .cache/javac.log)"
+    javac -cp '.cache/java/*' -d .cache/java-programs java/*.java > .cache/javac.log 2>&1 || missing "programs for Apache Kafka's clients: see .cache/javac.log"
   fi
 }
 
 install_go_clients() {
-  command -v go > /dev/null || { missing "franz-go, kafka-go and sarama: need go 1.26 or later"; return; }
+  has_go || return
   mkdir -p .cache/go
   (cd go && go mod download && go build -o ../.cache/go/ ./...) > .cache/go.log 2>&1 || missing "franz-go, kafka-go and sarama: see .cache/go.log"
 }
 
 # Compiles the crates with an empty test, so that the tests compile only their example.
 install_rust_crates() {
-  command -v cargo > /dev/null || { missing 'rskafka: need Rust 1.85 or later, with cargo'; return; }
+  toolchain Rust 1.100 cargo --version || return
   cat rust/Cargo.{toml,lock} <(cargo --version) | cmp -s - .cache/rust/.installed && return
   mkdir -p .cache/rust/tests && cp rust/Cargo.{toml,lock} .cache/rust/ && : > .cache/rust/tests/orders.rs
   (cd .cache/rust && cargo test --locked --no-run --target-dir target) > .cache/rust.log 2>&1 &&
@@ -127,7 +143,7 @@ install_debian_programs_and_jars() {
   install_jars mirror-maker "MirrorMaker 2's jars"
   install_jars avro 'Apache Avro for Java'
   if [ -f .cache/avro/.installed ]; then
-    javac -cp '.cache/avro/*' -d .cache/avro avro/*.java > .cache/avro.log 2>&1 || missing "the program for Apache Avro: need a JDK (see .cache/avro.log)"
+    javac -cp '.cache/avro/*' -d .cache/avro avro/*.java > .cache/avro.log 2>&1 || missing "the program for Apache Avro: see .cache/avro.log"
   fi
 
   # Public schema files come in jars and wheels.
@@ -192,7 +208,7 @@ install_conda_npm_and_go_programs() {
 # Without micromamba, Debian's ShellCheck will do. It is older, and finds less.
 install_linters() {
   if command -v micromamba > /dev/null; then conda_package shellcheck=0.11.0 shellcheck; else debian_package shellcheck shellcheck; fi
-  command -v go > /dev/null || missing 'go vet: need go 1.26 or later'
+  has_go
   mkdir -p .cache/linters
   python_packages linters/python 'ruff and mypy' &
   install_jars linters/java Checkstyle &
@@ -276,17 +292,11 @@ if wants postgres; then npm_packages postgres postgres 'NestJS and pg' & fi
 if wants system; then
   debian_package curl curl
   [ "$(uname)" != Linux ] || debian_package iproute2 ip
-  [ "$(uname)" != Linux ] || debian_package gcc cc libc6-dev
+  [ "$(uname)" != Linux ] || toolchain GCC 16 cc -dumpversion
   [ "$(uname)" != Linux ] || debian_package faketime faketime
 fi
-if wants rust; then
-  [ "$(uname)" != Linux ] || debian_package gcc cc libc6-dev
-  install_rust_crates &
-fi
-if wants java || wants maven || wants gradle || wants linters; then
-  debian_package default-jdk-headless javac
-  debian_package maven mvn
-fi
+if wants rust; then install_rust_crates & fi
+if wants java || wants maven || wants gradle || wants linters; then has_java_and_maven; fi
 if wants java; then
   debian_package unzip unzip
   install_java_clients &
@@ -312,7 +322,7 @@ wait
 
 if [ -s .cache/missing ]; then
   echo 'not installed:'
-  cat .cache/missing
+  sort -u .cache/missing
   exit 1
 fi
 echo 'everything is installed'
