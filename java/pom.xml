@@ -29,10 +29,13 @@
   </licenses>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
-    <!-- The oldest versions that the module supports. To test others, set these properties, or add -Pboot4. -->
+    <maven.compiler.release>25</maven.compiler.release>
+    <!-- The oldest versions that the module supports. To test others, set these properties. -Pboot4 sets the latest. -->
     <junit-jupiter.version>5.9.2</junit-jupiter.version>
     <spring-boot.version>3.2.0</spring-boot.version>
+    <jackson3.version>3.0.0</jackson3.version>
+    <avro.version>1.11.4</avro.version>
+    <protobuf.version>3.25.5</protobuf.version>
     <!-- Jackson 3 does not work with the annotations of Spring Boot 3. -->
     <spring.test.excludes>tools.jackson.core:*</spring.test.excludes>
     <test>*Test</test>
@@ -49,7 +52,7 @@
         <type>pom</type><scope>import</scope>
       </dependency>
       <dependency>
-        <groupId>tools.jackson</groupId><artifactId>jackson-bom</artifactId><version>3.0.0</version>
+        <groupId>tools.jackson</groupId><artifactId>jackson-bom</artifactId><version>${jackson3.version}</version>
         <type>pom</type><scope>import</scope>
       </dependency>
     </dependencies>
@@ -65,8 +68,12 @@
     <dependency><groupId>org.springframework.kafka</groupId><artifactId>spring-kafka-test</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-streams</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>com.zaxxer</groupId><artifactId>HikariCP</artifactId><scope>provided</scope></dependency>
-    <dependency><groupId>org.apache.avro</groupId><artifactId>avro</artifactId><version>1.11.4</version><scope>provided</scope></dependency>
-    <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>3.25.5</version><scope>provided</scope></dependency>
+    <dependency>
+      <groupId>org.apache.avro</groupId><artifactId>avro</artifactId><version>${avro.version}</version><scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>${protobuf.version}</version><scope>provided</scope>
+    </dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>provided</scope></dependency>
 
@@ -111,10 +118,10 @@
           </execution>
         </executions>
       </plugin>
-      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
+      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <executions>
           <execution>
             <id>default-compile</id>
@@ -125,7 +132,7 @@
       <!-- Only the package "spring" sees Spring and Jackson. One execution may find no test, so a wrong name in -Dtest is no error. -->
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
         <configuration>
           <runOrder>alphabetical</runOrder>
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
@@ -158,7 +165,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.6.2</version>
         <executions>
           <execution>
             <goals><goal>shade</goal></goals>
@@ -190,7 +197,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-source-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
         <configuration><excludes><exclude>**/program/**</exclude></excludes></configuration>
         <executions><execution><goals><goal>jar-no-fork</goal></goals></execution></executions>
       </plugin>
@@ -204,9 +211,13 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>2.46.1</version>
+        <version>3.12.0</version>
         <configuration>
-          <java><includes><include>src/main/**/*.java</include></includes><palantirJavaFormat/><removeUnusedImports/></java>
+          <java>
+            <includes><include>src/main/**/*.java</include></includes>
+            <palantirJavaFormat><version>2.103.0</version></palantirJavaFormat>
+            <removeUnusedImports/>
+          </java>
         </configuration>
       </plugin>
     </plugins>
@@ -217,7 +228,10 @@
       <id>boot4</id>
       <properties>
         <junit-jupiter.version>6.1.3</junit-jupiter.version>
-        <spring-boot.version>4.1.0</spring-boot.version>
+        <spring-boot.version>4.2.1</spring-boot.version>
+        <jackson3.version>3.3.1</jackson3.version>
+        <avro.version>1.12.2</avro.version>
+        <protobuf.version>4.37.1</protobuf.version>
         <spring.test.excludes/>
       </properties>
       <dependencies>

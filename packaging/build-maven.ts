@@ -23,6 +23,6 @@ const args = [
 
 const { status, error } = spawnSync('mvn', args, { cwd: join(import.meta.dirname, '..', 'java'), stdio: ['ignore', 2, 2] });
 
-if (error) console.error(`Cannot run mvn: ${error.message}. Install Maven and a JDK, version 17 or later.`);
+if (error) console.error(`Cannot run mvn: ${error.message}. Install Maven 3.10 and JDK 25, or later versions.`);
 if (status === 0) console.log(`${groupId}:${mainArtifact}:${manifest.version} is in ${repository}`);
 else process.exitCode = 1;

@@ -68,6 +68,6 @@ async function installJars(folder: string): Promise<string> {
   const jars = names.flatMap((name) => globSync(join(repository, '**', name)));
   const classPath = [classes, ...jars].join(delimiter);
   const source = join(import.meta.dirname, '..', 'java', 'RoundTrip.java');
-  await runSuccessfully('javac', ['--release', '17', '-cp', classPath, '-d', classes, source], { timeoutMs });
+  await runSuccessfully('javac', ['--release', '25', '-cp', classPath, '-d', classes, source], { timeoutMs });
   return classPath;
 }

@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { codeBlocksOf } from '../../support/pages.ts';
 import { type Build, type BuildTool, endOf, JavaProject } from './project.ts';
 
-const springBoot = '4.1.0';
+const springBoot = '4.2.1';
 const blocks = codeBlocksOf('docs/java.md');
 const fileComment = /^(?:\/\/|#) (src\/\S+)\n/;
 const findBlock = (language: string) => blocks.find((block) => block.language === language && !fileComment.test(block.code))!.code;
@@ -79,6 +79,7 @@ function describePom(): string {
   <groupId>shop</groupId>
   <artifactId>wallet</artifactId>
   <version>1</version>
+  <properties><java.version>25</java.version></properties>
   <dependencies>
     ${dependencies.map(describe).join('\n')}
     ${findBlock('xml')}

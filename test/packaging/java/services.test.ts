@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { buildTimeoutMs, expectPassed, JavaProject } from './project.ts';
 
-test.for(['4.1.0', '3.5.16'])('with Spring Boot %s, @Explore names the planted bugs, and passes the correct services', {
+test.for(['4.2.1', '3.5.16'])('with Spring Boot %s, @Explore names the planted bugs, and passes the correct services', {
   timeout: buildTimeoutMs,
 }, async (springBoot) => {
   using project = new JavaProject(join(import.meta.dirname, 'services'));

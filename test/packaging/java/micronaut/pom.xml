@@ -5,11 +5,11 @@
   <version>1</version>
   <description>A Micronaut service. Its test comes from docs/java.md.</description>
 
-  <properties><maven.compiler.release>17</maven.compiler.release></properties>
+  <properties><maven.compiler.release>25</maven.compiler.release></properties>
   <dependencyManagement>
     <dependencies>
       <dependency>
-        <groupId>io.micronaut.platform</groupId><artifactId>micronaut-platform</artifactId><version>4.10.8</version>
+        <groupId>io.micronaut.platform</groupId><artifactId>micronaut-platform</artifactId><version>5.2.11</version>
         <type>pom</type><scope>import</scope>
       </dependency>
     </dependencies>
@@ -30,14 +30,14 @@
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <configuration>
           <annotationProcessorPaths>
             <path><groupId>io.micronaut</groupId><artifactId>micronaut-inject-java</artifactId></path>
           </annotationProcessorPaths>
         </configuration>
       </plugin>
-      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.5.4</version></plugin>
+      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version></plugin>
     </plugins>
   </build>
 </project>

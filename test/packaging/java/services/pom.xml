@@ -3,7 +3,7 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.1.0</version>
+    <version>4.2.1</version>
     <relativePath/>
   </parent>
   <groupId>test</groupId>
@@ -28,7 +28,7 @@
   </dependencies>
 
   <!-- With a parent of Spring Boot 3, pass -Dboot3. -->
-  <properties><json.prefix>Json</json.prefix></properties>
+  <properties><java.version>25</java.version><json.prefix>Json</json.prefix></properties>
   <profiles>
     <profile>
       <id>boot4</id>

@@ -54,9 +54,11 @@ final class ClusterProcess {
     }
 
     static void startDaemon(String name, Runnable work) {
-        var thread = new Thread(null, work, name, 0, false);
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform()
+                .name(name)
+                .daemon()
+                .inheritInheritableThreadLocals(false)
+                .start(work);
     }
 
     /**

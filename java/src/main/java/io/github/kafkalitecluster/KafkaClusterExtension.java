@@ -174,8 +174,10 @@ final class KafkaClusterExtension
     }
 
     private static Stream<ExtensionContext> classesAround(ExtensionContext context) {
-        return Stream.iterate(context, each -> each.getTestClass().isPresent(), each -> each.getParent()
-                        .orElseThrow())
+        return Stream.iterate(
+                        context,
+                        each -> each.getTestClass().isPresent(),
+                        each -> each.getParent().orElseThrow())
                 .filter(each -> each.getTestMethod().isEmpty());
     }
 

@@ -28,12 +28,13 @@ final class ObjectMapping {
 
     /** Whether a value consists only of maps, collections, strings, numbers and booleans. */
     static boolean isPlain(Object value) {
-        if (value instanceof Map<?, ?> map) {
-            return isPlain(map.values());
-        }
-        return value instanceof Collection<?> items
-                ? items.stream().allMatch(ObjectMapping::isPlain)
-                : value == null || value instanceof String || value instanceof Number || value instanceof Boolean;
+        return switch (value) {
+            case null -> true;
+            case String _, Number _, Boolean _ -> true;
+            case Map<?, ?> map -> isPlain(map.values());
+            case Collection<?> items -> items.stream().allMatch(ObjectMapping::isPlain);
+            default -> false;
+        };
     }
 
     static String write(Object value) {

@@ -109,7 +109,7 @@ final class Program {
     private static Path openCache(Path entry) throws IOException {
         Optional<Path> configured = setting("kafka.lite.cache").map(Path::of).map(Path::toAbsolutePath);
         Path cache = configured.orElse(Path.of(System.getProperty("user.home"), ".cache", "kafka-lite-cluster"));
-        // The home of a user without a passwd entry is "?".
+        // The home of a user with neither a passwd entry nor $HOME is "?".
         boolean isUsable = configured.isPresent() || cache.isAbsolute() && existsOrCanBeCreated(cache.resolve(entry));
         if (!isUsable) {
             String name = "kafka-lite-cluster-" + (IS_UNIX ? userId() : "cache");
@@ -161,10 +161,8 @@ final class Program {
                 "Refusing to run a program from " + path + ", because " + reason + " " + CACHE_ADVICE);
     }
 
-    /** Prefers /proc, because Java 17's UnixSystem returns 0 for a user without a passwd entry. */
-    private static int userId() throws IOException {
-        Path self = Path.of("/proc/self");
-        return Files.exists(self) ? (int) Files.getAttribute(self, "unix:uid") : (int) new UnixSystem().getUid();
+    private static int userId() {
+        return (int) new UnixSystem().getUid();
     }
 
     /** Returns the permissions for a new file, so that a generous umask does not let others write to it. */

@@ -251,11 +251,12 @@ final class SpringApplication implements Application, ApplicationListener<Applic
                     .filter(container -> container.getGroupId() != null)
                     .collect(Collectors.groupingBy(MessageListenerContainer::getGroupId));
             // Stop whole groups, because a member that stays would delay the others' return until its next heartbeat.
-            groups.entrySet().removeIf(group -> group.getValue().stream()
-                    .flatMap(SpringApplication::topicsOf)
-                    .distinct()
-                    .filter(topic -> hasRecords.getOrDefault(topic, false))
-                    .allMatch(topic -> waitForCommits(group.getKey(), topic, since)));
+            groups.entrySet()
+                    .removeIf(group -> group.getValue().stream()
+                            .flatMap(SpringApplication::topicsOf)
+                            .distinct()
+                            .filter(topic -> hasRecords.getOrDefault(topic, false))
+                            .allMatch(topic -> waitForCommits(group.getKey(), topic, since)));
             stop(groups.values().stream().<SmartLifecycle>flatMap(List::stream).toList());
         }
     }

@@ -70,17 +70,19 @@ final class SpringEmbeddedBroker implements InvocationHandler {
             case "addTopicsWithResults" -> {
                 return addTopicsWithResults(kafka, (Object[]) arguments[0]);
             }
-            case "addTopics" -> addTopicsWithResults(kafka, (Object[]) arguments[0]).values().stream()
-                    .filter(Objects::nonNull)
-                    .forEach(error -> {
-                        throw new IllegalArgumentException(error.getCause().getMessage(), error.getCause());
-                    });
-            case "consumeFromAllEmbeddedTopics", "consumeFromAnEmbeddedTopic", "consumeFromEmbeddedTopics" -> consume(
-                    kafka, arguments);
+            case "addTopics" ->
+                addTopicsWithResults(kafka, (Object[]) arguments[0]).values().stream()
+                        .filter(Objects::nonNull)
+                        .forEach(error -> {
+                            throw new IllegalArgumentException(error.getCause().getMessage(), error.getCause());
+                        });
+            case "consumeFromAllEmbeddedTopics", "consumeFromAnEmbeddedTopic", "consumeFromEmbeddedTopics" ->
+                consume(kafka, arguments);
             case "destroy" -> kafka.stopBrokers();
             case "afterPropertiesSet" -> kafka.startBrokers();
-            default -> throw new UnsupportedOperationException("@KafkaCluster does not support EmbeddedKafkaBroker."
-                    + method.getName() + "(). Inject a " + TestCluster.class.getName() + " instead.");
+            default ->
+                throw new UnsupportedOperationException("@KafkaCluster does not support EmbeddedKafkaBroker."
+                        + method.getName() + "(). Inject a " + TestCluster.class.getName() + " instead.");
         }
         return null;
     }
@@ -125,11 +127,12 @@ final class SpringEmbeddedBroker implements InvocationHandler {
                             + " Read with TestCluster.records(), or name the topics that the test writes: @Explore(inputs = ...).");
         }
         var consumer = (Consumer<?, ?>) arguments[0];
-        Object last = arguments[arguments.length - 1];
         consumer.subscribe(
-                last instanceof String[] names
-                        ? List.of(names)
-                        : last instanceof String name ? Set.of(name) : kafka.declaredTopics());
+                switch (arguments[arguments.length - 1]) {
+                    case String[] names -> List.of(names);
+                    case String name -> Set.of(name);
+                    case null, default -> kafka.declaredTopics();
+                });
         long deadline = System.nanoTime() + ASSIGNMENT_TIMEOUT.toNanos();
         while (consumer.assignment().isEmpty()) {
             if (System.nanoTime() - deadline > 0) {
