@@ -185,8 +185,7 @@ class Generator {
   }
 
   #number(): string {
-    // Java 17 prints some numbers of 10^16 and more with needless digits. Java 19 has fixed that.
-    const randomDouble = `${this.#random.below(1e6)}.${this.#random.below(1e3)}e${this.#random.below(40) - 32}`;
+    const randomDouble = `${this.#random.below(1e6)}.${this.#random.below(1e3)}e${this.#random.below(64) - 32}`;
     return number(this.#pick([this.#pick(longs), this.#pick(doubles), randomDouble, String(this.#random.fraction())]));
   }
 

@@ -3,9 +3,9 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>kafka-lite-cluster</groupId>
   <artifactId>avro</artifactId>
-  <version>1</version>
+  <version>1.12.2</version>
   <packaging>pom</packaging>
   <dependencies>
-    <dependency><groupId>org.apache.avro</groupId><artifactId>avro</artifactId><version>1.12.1</version></dependency>
+    <dependency><groupId>org.apache.avro</groupId><artifactId>avro</artifactId><version>1.12.2</version></dependency>
   </dependencies>
 </project>

@@ -8,20 +8,20 @@
   <properties><excludeTransitive>true</excludeTransitive></properties>
   <dependencies>
     <dependency>
-      <groupId>org.apache.parquet</groupId><artifactId>parquet-avro</artifactId><version>1.15.2</version><classifier>tests</classifier>
+      <groupId>org.apache.parquet</groupId><artifactId>parquet-avro</artifactId><version>1.18.2</version><classifier>tests</classifier>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>org.apache.flink</groupId><artifactId>flink-avro</artifactId><version>1.20.1</version><classifier>tests</classifier>
+      <groupId>org.apache.flink</groupId><artifactId>flink-avro</artifactId><version>2.3.0</version><classifier>tests</classifier>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <!-- .proto files -->
     <dependency>
-      <groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>4.33.0</version>
+      <groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>4.37.1</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>com.google.api.grpc</groupId><artifactId>proto-google-common-protos</artifactId><version>2.59.2</version>
+      <groupId>com.google.api.grpc</groupId><artifactId>proto-google-common-protos</artifactId><version>2.85.0</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
@@ -29,19 +29,19 @@
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>build.buf</groupId><artifactId>protovalidate</artifactId><version>1.0.0</version>
+      <groupId>build.buf</groupId><artifactId>protovalidate</artifactId><version>1.3.0</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>io.grpc</groupId><artifactId>grpc-services</artifactId><version>1.73.0</version>
+      <groupId>io.grpc</groupId><artifactId>grpc-services</artifactId><version>1.86.0</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>org.apache.hbase</groupId><artifactId>hbase-protocol</artifactId><version>2.6.2</version>
+      <groupId>org.apache.hbase</groupId><artifactId>hbase-protocol</artifactId><version>2.6.7</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>org.apache.beam</groupId><artifactId>beam-model-pipeline</artifactId><version>2.65.0</version>
+      <groupId>org.apache.beam</groupId><artifactId>beam-model-pipeline</artifactId><version>2.78.0</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
