@@ -2,7 +2,7 @@
 #   docker build -t kafka-lite-cluster . && docker run -p 127.0.0.1:9092:9092 -e KAFKA_LITE_INSECURE=true -e KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092 kafka-lite-cluster
 # Configure it with KAFKA_ variables, as in Apache Kafka's image; see docs/operating/deployment.md.
 
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /build
 COPY package.json package-lock.json ./
 RUN npm ci --no-audit --no-fund
@@ -10,7 +10,7 @@ COPY . .
 RUN npm run prepack
 
 # The same base as above, so that the native modules fit its C library.
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 # Start scripts, health checks and probes for other Kafka images call bash, nc, curl, wget, ps, pgrep and netstat.
 RUN apt-get update && apt-get install -y --no-install-recommends netcat-openbsd curl wget procps net-tools tini && rm -rf /var/lib/apt/lists/*
 # The broker needs neither npm nor yarn.

@@ -9,12 +9,11 @@ test.each([
   { broker: [60, 60, 60], bare: [20, 90, 20], expected: false, because: 'one slow run of the bare server hides nothing' },
   { broker: [0, 0, 0], bare: [20, 20, 20], expected: false, because: 'no CPU time was measured' },
   { broker: [], bare: [], expected: false, because: 'nothing was measured' },
-])('if the baseline CPU ratio is 2, the check of $broker µs against $bare µs returns $expected, because $because', ({
-  broker,
-  bare,
-  expected,
-}) => {
-  const pairs = broker.map((brokerUs, index) => ({ brokerUs, bareUs: bare[index]! }));
+])(
+  'if the baseline CPU ratio is 2, the check of $broker µs against $bare µs returns $expected, because $because',
+  ({ broker, bare, expected }) => {
+    const pairs = broker.map((brokerUs, index) => ({ brokerUs, bareUs: bare[index]! }));
 
-  expect(isAcceptableRatio(cpuRatioOf(pairs), 2)).toBe(expected);
-});
+    expect(isAcceptableRatio(cpuRatioOf(pairs), 2)).toBe(expected);
+  },
+);

@@ -42,7 +42,7 @@ async function produceForever(partition: number): Promise<void> {
     ))
   )
     await pause(100);
-  for (let isActive = false; ; ) {
+  for (let isActive = false; ;) {
     const stored = await client.produce('large', partition, batch).catch(() => undefined);
     if (stored === undefined) await pause(100);
     else if (!isActive) {

@@ -19,7 +19,7 @@ const announcements: Readonly<Record<string, string>> = {
   'docs/getting-started.md': 'Run `npm i -D kafka-lite-cluster` in your project, or in an empty folder.\n\n',
 };
 /** Replaces the commands for a clone at the top of the README. */
-const opening = `With Node.js 22.19 or later, this command starts three brokers on localhost:8080, 8081 and 8082. Ctrl-C stops them:
+const opening = `With Node.js 26 or later, this command starts three brokers on localhost:8080, 8081 and 8082. Ctrl-C stops them:
 
 \`\`\`sh
 npx kafka-lite-cluster up

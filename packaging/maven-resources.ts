@@ -7,10 +7,9 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { spawnSync } from 'cross-spawn';
+import { installEmbeddedNode } from './embedded-node.ts';
 import { licenseFile } from './licenses.ts';
 import { groupId, localPlatform, nodeArtifact, nodePackages } from './maven-artifacts.ts';
-import { findPinnedNode, pinnedNodeVersion } from './pinned-node.ts';
 
 const root = join(import.meta.dirname, '..');
 const packageFolder = 'io/github/kafkalitecluster';
@@ -40,21 +39,10 @@ async function writeBroker(): Promise<void> {
 }
 
 function writeNode(platform: string): void {
-  const name = nodePackages[platform]!;
-  const source = join(platform === localPlatform ? findPinnedNode() : download(name), 'node_modules', name);
-  const { bin } = JSON.parse(read(source, 'package.json')) as { bin: { node: string } };
-  copyWithHash(join(source, bin.node), `node/${platform}`);
+  const { folder: source, program } = installEmbeddedNode(platform);
+  copyWithHash(program, `node/${platform}`);
   // The jars share one license, because the packages for Windows have none. A local build on Windows goes without it.
   if (existsSync(join(source, 'LICENSE'))) write('META-INF/LICENSE', read(source, 'LICENSE'));
-}
-
-/** Installs the Node.js of another platform. @returns the folder that contains node_modules */
-function download(name: string): string {
-  const prefix = join(temporary.path, name);
-  const flags = ['--force', '--ignore-scripts', '--no-bin-links', '--no-audit', '--no-fund', '--loglevel=error'];
-  const { status } = spawnSync('npm', ['install', '--prefix', prefix, ...flags, `${name}@${pinnedNodeVersion}`], { stdio: 'inherit' });
-  if (status !== 0) throw new Error(`npm cannot install ${name}.`);
-  return prefix;
 }
 
 function copyWithHash(file: string, folder: string): void {

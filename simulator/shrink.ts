@@ -39,7 +39,7 @@ class PlanShrinker {
     this.#failureId = identifyFailure(failure);
     this.#best = plan;
     this.#note(`${plan.faults.length} faults: ${this.#failureId}`);
-    for (let before = -1; before !== countParts(this.#best); ) {
+    for (let before = -1; before !== countParts(this.#best);) {
       before = countParts(this.#best);
       await this.#minimizeFaults();
       await this.#minimize(
@@ -77,7 +77,7 @@ class PlanShrinker {
 
   /** Removes unneeded faults with Zeller's ddmin algorithm. */
   async #minimizeFaults(): Promise<void> {
-    for (let parts = 2; this.#best.faults.length > 0; ) {
+    for (let parts = 2; this.#best.faults.length > 0;) {
       const { faults } = this.#best;
       const size = Math.ceil(faults.length / parts);
       let smaller = false;

@@ -140,15 +140,15 @@ const localInstallations = [
   'pip install "git+REPOSITORY_URL#subdirectory=python"',
 ];
 
-test.each([
-  ...localCommands,
-  ...localInstallations,
-])('an update for a release makes this command name a published artifact: %s', (command) => {
-  const page = inBlock(command);
+test.each([...localCommands, ...localInstallations])(
+  'an update for a release makes this command name a published artifact: %s',
+  (command) => {
+    const page = inBlock(command);
 
-  expect(findUnpublished(page, nextRelease)).toHaveLength(1);
-  expect(findUnpublished(announceRelease('docs/new.md', page, nextRelease), nextRelease)).toEqual([]);
-});
+    expect(findUnpublished(page, nextRelease)).toHaveLength(1);
+    expect(findUnpublished(announceRelease('docs/new.md', page, nextRelease), nextRelease)).toEqual([]);
+  },
+);
 
 test.each(localCommands)('tests still run this command with the artifacts of the checkout after a release: %s', (command) => {
   expect(nameLocalArtifacts(announceRelease('docs/new.md', inBlock(command), nextRelease))).toBe(inBlock(command));

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { pinnedNodeVersion } from '../packaging/pinned-node.ts';
+import { embeddedNodeVersion } from '../packaging/embedded-node.ts';
 import { run } from './support/processes.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -20,15 +20,15 @@ test('the script of release:check fails for the tag of another version, and prin
   expect(ended).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('The tag is v0.0.0') });
 });
 
-const later = pinnedNodeVersion.replace(/\d+$/, '99');
-const current = [pinnedNodeVersion];
-const outdated = [pinnedNodeVersion, later];
+const later = embeddedNodeVersion.replace(/\d+$/, '99');
+const current = [embeddedNodeVersion];
+const outdated = [embeddedNodeVersion, later];
 
 test.each([
-  { of: 'the pinned Node.js', args: [], pinnable: current, all: current, code: 0, text: `Node.js ${pinnedNodeVersion} is the newest` },
-  { of: 'the pinned Node.js', args: [], pinnable: outdated, all: outdated, code: 1, text: `Update it to ${later}` },
-  { of: 'the pinned Node.js', args: [], pinnable: current, all: outdated, code: 0, text: `::warning::Node.js ${later} exists` },
-  { of: 'the pinned Node.js', args: [], pinnable: [], all: [], code: 1, text: 'It is unknown' },
+  { of: 'the embedded Node.js', args: [], pinnable: current, all: current, code: 0, text: `Node.js ${embeddedNodeVersion} is the newest` },
+  { of: 'the embedded Node.js', args: [], pinnable: outdated, all: outdated, code: 1, text: `Update it to ${later}` },
+  { of: 'the embedded Node.js', args: [], pinnable: current, all: outdated, code: 0, text: `::warning::Node.js ${later} exists` },
+  { of: 'the embedded Node.js', args: [], pinnable: [], all: [], code: 1, text: 'It is unknown' },
   { of: "the image's Node.js", args: current, pinnable: current, all: outdated, code: 1, text: `add ${later} to acceptedReleases` },
 ])('the audit of $of exits with $code and says $text', async ({ args, pinnable, all, code, text }) => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'kafka-lite-npm-'));

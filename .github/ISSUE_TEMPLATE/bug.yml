@@ -14,7 +14,7 @@ body:
     attributes:
       label: Version and system
       description: The output of `kafka-lite-cluster --version`, your operating system, and how you installed the program.
-      placeholder: 0.1.0 from npm, macOS 15 on arm64, Node.js 24
+      placeholder: 0.1.0 from npm, macOS 15 on arm64, Node.js 26
     validations:
       required: true
   - type: input

@@ -33,9 +33,8 @@ jobs:
         with:
           fetch-depth: 0 # The upgrade campaign starts from the last release tag.
           persist-credentials: false
-      # The oldest Node.js that the README's commands must work with. `npm ci` installs the version that the project uses.
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 20, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       - if: env.INSTALLS == 'true' && (matrix.group == 'clients' || env.MODE)
         uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: { go-version-file: test/compatibility/clients/go/go.mod, cache: false }
@@ -71,7 +70,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: { go-version-file: test/compatibility/clients/go/go.mod, cache: false }
       - run: sudo apt-get update && sudo apt-get install -y kcat
@@ -94,7 +93,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       - run: npm ci
         timeout-minutes: 10
       - run: npm test
@@ -112,7 +111,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       - run: npm ci
       - run: npm run prepack
       - run: node packaging/audit-bundle.ts

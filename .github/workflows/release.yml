@@ -37,7 +37,7 @@ jobs:
             exit 1
           fi
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       - run: npm ci
       - run: mkdir artifacts && npm run release:check --silent -- "${TAG:-v$(jq -r .version package.json)}" > artifacts/notes.md
         env:
@@ -89,7 +89,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       - run: npm ci
         timeout-minutes: 10
       - run: npm run executable
@@ -123,7 +123,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       # The first label links the image to this repository, which lets later runs publish it.
       - name: Build the image
         timeout-minutes: 10
@@ -159,7 +159,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       - run: npm ci
       # The runner has Maven and a JDK.
       - run: mvn -B -ntp -f java/parent package -Dplatforms=all -Dmaven.test.skip "-Drepository.url=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
@@ -214,9 +214,9 @@ jobs:
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
-      # Trusted publishing needs npm 11.5.1, which comes with Node.js 24.5 and later. Set no registry-url: it configures a token.
+      # Trusted publishing needs npm 11.5.1 or later, which comes with this Node.js. Set no registry-url: it configures a token.
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with: { pattern: '{packages,executable-*,image-*}', path: artifacts, merge-multiple: true }
       - run: docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"

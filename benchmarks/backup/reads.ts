@@ -25,7 +25,7 @@ export async function measureReads(server: ObjectServer, size: { megabytes: numb
   const configs = { 'remote.storage.enable': 'true', 'segment.bytes': String(8 * 2 ** 20), 'local.retention.ms': '1000' };
   const topic = await createLoadTopic(processes.bootstrap, { configs });
   const writers = await prepareSessions('large', processes.bootstrap, topic);
-  for (let mb = 0; mb < size.megabytes; ) mb += (await runLoad(writers, [], 0.5)).mbPerSecond * 0.5;
+  for (let mb = 0; mb < size.megabytes;) mb += (await runLoad(writers, [], 0.5)).mbPerSecond * 0.5;
   await broker.waitForUpload(topic);
   await broker.waitUntilTiered(topic);
 
@@ -58,7 +58,7 @@ async function readPartition(address: Address, topic: string, partition: number,
   const session = consumerSession(address, topic, partition, 'tail');
   const connection = await LoadConnection.open(address);
   try {
-    for (const totals = { operations: 0, bytes: 0 }; totals.operations < endOffset; )
+    for (const totals = { operations: 0, bytes: 0 }; totals.operations < endOffset;)
       session.check(await connection.exchange(session.next()), totals);
   } finally {
     connection.close();

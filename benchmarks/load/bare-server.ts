@@ -18,7 +18,7 @@ const server = createServer({ noDelay: true }, (socket) => {
   socket.on('data', (chunk: Buffer) => {
     if (response === undefined) responseParts.push(chunk);
     else journal?.add(chunk);
-    for (let position = 0; position < chunk.length; ) {
+    for (let position = 0; position < chunk.length;) {
       if (prefixBytes < 4) {
         remaining = (remaining << 8) | chunk[position++]!;
         prefixBytes++;

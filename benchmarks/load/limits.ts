@@ -74,7 +74,7 @@ function timeSyncedWrites(seconds: number, size: number, position: number | null
   const file = openSync(join(directory, 'data'), 'w');
   try {
     const [bytes, times] = [randomBytes(size), [] as number[]];
-    for (const end = performance.now() + seconds * 1000; performance.now() < end; ) {
+    for (const end = performance.now() + seconds * 1000; performance.now() < end;) {
       const started = performance.now();
       writeSync(file, bytes, 0, size, position);
       fdatasyncSync(file);

@@ -135,6 +135,6 @@ async function tailConsumers(cluster: RemoteCluster, leaders: readonly LedPartit
 async function backlogConsumers(cluster: RemoteCluster, leaders: readonly LedPartitions[], scale: number): Promise<Session[]> {
   const writers = await producers(4, large)(cluster, leaders);
   const seconds = 0.5;
-  for (let mb = 0; mb < backlogMb * scale; ) mb += (await runLoad(writers, [], seconds)).mbPerSecond * seconds;
+  for (let mb = 0; mb < backlogMb * scale;) mb += (await runLoad(writers, [], seconds)).mbPerSecond * seconds;
   return consumers(partitionCount, leaders, 'older half');
 }

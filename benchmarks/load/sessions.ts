@@ -122,7 +122,7 @@ export function consumerSession(address: Address, topic: string, partition: numb
       expectNoError(response.errorCode);
       const { errorCode, records, highWatermark } = response.responses[0]!.partitions[0]!;
       expectNoError(errorCode);
-      for (let start = 0; records !== null && start + layout.records <= records.length; ) {
+      for (let start = 0; records !== null && start + layout.records <= records.length;) {
         const size = batchLengthOverhead + records.readInt32BE(start + layout.batchLength);
         if (start + size > records.length) break; // A response may end with a partial batch.
         const count = records.readInt32BE(start + layout.recordCount);

@@ -20,16 +20,7 @@ export const programNames = {
 export type Subject = keyof typeof programNames | 'disk' | 'withoutFsync' | 'kafkaWithFsync' | 'script';
 
 export type Metric =
-  | keyof LoadResult
-  | 'p999Ms'
-  | 'startMs'
-  | 'residentMb'
-  | 'waitMs'
-  | 'importMs'
-  | 'startAgainMs'
-  | 'resetMs'
-  | 'wallMs'
-  | 'cpuPercent';
+  keyof LoadResult | 'p999Ms' | 'startMs' | 'residentMb' | 'waitMs' | 'importMs' | 'startAgainMs' | 'resetMs' | 'wallMs' | 'cpuPercent';
 export type Sample = Readonly<Partial<Record<Metric, number>>>;
 export type Round = Partial<Record<Subject, Sample>>;
 

@@ -161,7 +161,7 @@ export class CarelessRun {
   async #run(forMs: number, until: () => boolean = () => false): Promise<void> {
     const hosts = this.#hosts;
     const { cluster } = hosts;
-    for (const end = hosts.nowMs + forMs; end - hosts.nowMs >= 0.01 && !until(); ) {
+    for (const end = hosts.nowMs + forMs; end - hosts.nowMs >= 0.01 && !until();) {
       hosts.runDueWork();
       const stops = () => this.#failure !== undefined || hosts.hasDueWork || until();
       await cluster.run({ forMs: Math.min(checkIntervalMs, end - hosts.nowMs), until: stops });

@@ -70,7 +70,7 @@ export async function usePartitions(hosts: Hosts, client: SimulatedClient, lastC
 /** Adds the offset of each record to `offsets`. @returns whether a consumer with read_committed would get an aborted record */
 async function readAll({ log, highWatermark: upTo }: Partition, offsets: Map<number, bigint>): Promise<boolean> {
   let exposesAborted = false;
-  for (let fetchOffset = log.logStartOffset; fetchOffset < upTo; ) {
+  for (let fetchOffset = log.logStartOffset; fetchOffset < upTo;) {
     const { records, abortedTransactions } = await log.read({ fetchOffset, upTo, maxBytes: 1 << 20, listsAbortedTransactions: true });
     if (records.length === 0) break;
     for (const batch of batchesIn(records)) {

@@ -136,29 +136,28 @@ test.each([
   { final: [], logStartOffset: 0n, result: 'P1' },
   { final: [], logStartOffset: 1n, result: 'P1' },
   { final: ['a:0:', 'a:1:', 'a:2:'], logStartOffset: 0n, result: 'P13' },
-])('after a cluster restore, a final log of $final with start offset $logStartOffset gives the check result "$result"', ({
-  final,
-  logStartOffset,
-  result,
-}) => {
-  const committed = new CommittedOffsets();
-  const history = new RecordHistory({ committed });
-  // At the backup, the first record is committed, and the second one is in flight.
-  writeRecord(history, 0n, 'a:0:');
-  committed.recordHighWatermark(topic, 0, 1n);
-  history.recordSend(topic, 0, 'a:1:');
-  const restore = history.backUp();
-  writeRecord(history, 1n, 'a:1:');
-  writeRecord(history, 2n, 'a:2:');
-  history.recordDeletion(topic, 0, 1n);
-  committed.recordHighWatermark(topic, 0, 3n);
+])(
+  'after a cluster restore, a final log of $final with start offset $logStartOffset gives the check result "$result"',
+  ({ final, logStartOffset, result }) => {
+    const committed = new CommittedOffsets();
+    const history = new RecordHistory({ committed });
+    // At the backup, the first record is committed, and the second one is in flight.
+    writeRecord(history, 0n, 'a:0:');
+    committed.recordHighWatermark(topic, 0, 1n);
+    history.recordSend(topic, 0, 'a:1:');
+    const restore = history.backUp();
+    writeRecord(history, 1n, 'a:1:');
+    writeRecord(history, 2n, 'a:2:');
+    history.recordDeletion(topic, 0, 1n);
+    committed.recordHighWatermark(topic, 0, 3n);
 
-  restore();
+    restore();
 
-  const check = () => history.checkFinal(topic, 0, logStartOffset, recordsFromOffset0(...final));
-  if (result === 'passes') expect(check).not.toThrow();
-  else expect(check).toThrow(`${result}:`);
-});
+    const check = () => history.checkFinal(topic, 0, logStartOffset, recordsFromOffset0(...final));
+    if (result === 'passes') expect(check).not.toThrow();
+    else expect(check).toThrow(`${result}:`);
+  },
+);
 
 test('a value may be appended again only if its first copy was deleted', () => {
   const history = new RecordHistory({ isDeleted: (_topicId, _partition, offset) => offset < 1n });

@@ -8,7 +8,7 @@ import type { SimulatedClient } from './simulated-client.ts';
  */
 export async function produceKeyedRecords(client: SimulatedClient, topics: readonly string[], onAcknowledged: () => void): Promise<void> {
   const { random, clock } = client;
-  for (let count = 0; !client.isStopped && topics.length > 0; ) {
+  for (let count = 0; !client.isStopped && topics.length > 0;) {
     const found = await client.findTopic(client.chooseOne(topics));
     const leader = found?.partitions[0]?.leader;
     for (let batches = 3; found !== undefined && leader !== undefined && batches > 0; batches--) {

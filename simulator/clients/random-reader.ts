@@ -47,7 +47,7 @@ export class RandomReader {
     if (first === undefined || (first.errorCode !== 'NONE' && first.errorCode !== 'OFFSET_OUT_OF_RANGE')) return undefined;
     const { logStartOffset } = first;
     const records: OffsetAndValue[] = [];
-    for (let next = logStartOffset; ; ) {
+    for (let next = logStartOffset; ;) {
       const found = await fetchRecords(this.#client, this.#history, replica, { ...at, fetchOffset: next });
       if (found === undefined || found.errorCode !== 'NONE') return undefined;
       records.push(...found.records);

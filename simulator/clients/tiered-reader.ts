@@ -23,7 +23,7 @@ export async function readTieredPartition(
   const retentionMs = Number(configs['retention.ms']);
   const expectedAt = (offset: bigint) =>
     committed.logs.get(partitionKeyOf(topicId, 0))?.batches.find(({ baseOffset }) => baseOffset === offset);
-  for (let fetchOffset = 0n; ; ) {
+  for (let fetchOffset = 0n; ;) {
     const topics = [{ topicId, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 4000 }] }];
     const response = await client.send(leader, fetch, { maxWaitMs: 100, minBytes: 1, maxBytes: 4000, topics }, { timeoutMs: 1000 });
     const result = response?.responses[0]?.partitions[0];

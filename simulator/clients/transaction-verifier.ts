@@ -56,7 +56,7 @@ export class TransactionVerifier {
 
   async #readFrom(leader: Address, topicId: string, partition: number, isolation: IsolationLevel): Promise<FetchedBatch[] | undefined> {
     const batches: FetchedBatch[] = [];
-    for (let next = 0n; ; ) {
+    for (let next = 0n; ;) {
       const read = await fetchBatches(this.#client, leader, isolation, { topicId, partition, fetchOffset: next, maxWaitMs: 0 });
       if (read?.errorCode !== 'NONE') return undefined;
       batches.push(...read.batches);

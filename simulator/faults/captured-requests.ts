@@ -22,7 +22,7 @@ export class RequestCapture {
     world.network.intercept = (from, to, bytes) => {
       if (to.port !== brokerPort) return;
       // A broker sends its whole login at once.
-      for (let rest = bytes; rest.length >= 12; ) {
+      for (let rest = bytes; rest.length >= 12;) {
         const size = 4 + rest.readUInt32BE(0);
         if (size < 12 || size > rest.length) return;
         this.#capture(from, to, rest.subarray(0, size));

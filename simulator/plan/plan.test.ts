@@ -72,18 +72,18 @@ test.each([
   { workload: 'transactions', kinds: transactionClientKinds },
   { workload: 'groups', kinds: groupClientKinds },
   { workload: 'queues', kinds: queueClientKinds },
-] as const)('plans of the $workload workload have three brokers and every kind of client, and clocks jump only if offsets expire', ({
-  workload,
-  kinds,
-}) => {
-  const drawn = Array.from({ length: 200 }, (_, seed) => drawPlan(seed, workload));
+] as const)(
+  'plans of the $workload workload have three brokers and every kind of client, and clocks jump only if offsets expire',
+  ({ workload, kinds }) => {
+    const drawn = Array.from({ length: 200 }, (_, seed) => drawPlan(seed, workload));
 
-  expect(new Set(drawn.flatMap((plan) => plan.workload.clients.map(({ kind }) => kind)))).toEqual(new Set(kinds));
-  expect(drawPlan(42, workload)).toEqual(drawPlan(42, workload));
-  for (const { topology, faults, configuration, mayLose } of drawn) {
-    expect(topology.brokers).toHaveLength(3);
-    expect(mayLose).toBe(false);
-    const jumps = faults.some(({ kind }) => kind === 'clock-jump');
-    if (jumps) expect(configuration.properties).toHaveProperty(['offsets.retention.minutes']);
-  }
-});
+    expect(new Set(drawn.flatMap((plan) => plan.workload.clients.map(({ kind }) => kind)))).toEqual(new Set(kinds));
+    expect(drawPlan(42, workload)).toEqual(drawPlan(42, workload));
+    for (const { topology, faults, configuration, mayLose } of drawn) {
+      expect(topology.brokers).toHaveLength(3);
+      expect(mayLose).toBe(false);
+      const jumps = faults.some(({ kind }) => kind === 'clock-jump');
+      if (jumps) expect(configuration.properties).toHaveProperty(['offsets.retention.minutes']);
+    }
+  },
+);

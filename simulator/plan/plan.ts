@@ -205,12 +205,7 @@ export type StorageClientKind = 'idempotent-bulk' | 'log-start-reader';
 export type BackupClientKind = 'keyed-producer' | 'restorer';
 
 export type ClientKind =
-  | RecordsClientKind
-  | BackupClientKind
-  | StorageClientKind
-  | TransactionClientKind
-  | GroupClientKind
-  | QueueClientKind;
+  RecordsClientKind | BackupClientKind | StorageClientKind | TransactionClientKind | GroupClientKind | QueueClientKind;
 
 export interface ClientPlan {
   readonly name: string;

@@ -24,7 +24,7 @@ export class ActionQueue {
     const last = items.pop();
     if (first === undefined || last === undefined || items.length === 0) return first;
     items[0] = last;
-    for (let index = 0; ; ) {
+    for (let index = 0; ;) {
       let least = index;
       for (const child of [2 * index + 1, 2 * index + 2]) if (child < items.length && this.#isBefore(child, least)) least = child;
       if (least === index) return first;

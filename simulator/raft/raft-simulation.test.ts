@@ -17,13 +17,16 @@ test.each([
   { nodes: 5, absent: 0, changes: false, seeds: 20 },
   { nodes: 5, absent: 2, changes: false, seeds: 20 },
   { nodes: 5, absent: 1, changes: true, seeds: 40 },
-])('all Raft invariants hold despite crashes and network faults, with $nodes brokers, $absent of them starting late, voter changes: $changes', (options) => {
-  let committed = 0;
-  for (let seed = 1; seed <= options.seeds; seed++)
-    committed += simulateWithOptionsInError({ seed, ...options }).invariants.committed.length;
+])(
+  'all Raft invariants hold despite crashes and network faults, with $nodes brokers, $absent of them starting late, voter changes: $changes',
+  (options) => {
+    let committed = 0;
+    for (let seed = 1; seed <= options.seeds; seed++)
+      committed += simulateWithOptionsInError({ seed, ...options }).invariants.committed.length;
 
-  expect(committed).toBeGreaterThan(options.seeds * 3);
-});
+    expect(committed).toBeGreaterThan(options.seeds * 3);
+  },
+);
 
 test('all Raft invariants hold in 60 simulated clusters with corrupt logs and replaced disks (R1 to R13)', () => {
   const seeds = Array.from({ length: 60 }, (_, index) => index + 1);
@@ -36,12 +39,13 @@ test('all Raft invariants hold in 60 simulated clusters with corrupt logs and re
   expect(options.filter(({ changes, damage }) => changes && damage).length).toBeGreaterThan(10);
 });
 
-test.each([
-  1, 3, 5,
-])('a hostile non-voter can neither depose a live leader nor exhaust the leader epochs, with %i brokers (R15)', (nodes) => {
-  for (let seed = 1; seed <= 8; seed++)
-    expect(simulateWithOptionsInError({ seed, nodes, changes: true, hostile: true }).leader).toBeDefined();
-});
+test.each([1, 3, 5])(
+  'a hostile non-voter can neither depose a live leader nor exhaust the leader epochs, with %i brokers (R15)',
+  (nodes) => {
+    for (let seed = 1; seed <= 8; seed++)
+      expect(simulateWithOptionsInError({ seed, nodes, changes: true, hostile: true }).leader).toBeDefined();
+  },
+);
 
 test('a simulation with the same seed is reproducible', () => {
   const traces = [1, 2].map(() => {

@@ -60,7 +60,7 @@ export async function findUnserved(
     const { topicId, partitions: [{ leader } = { leader: undefined }] = [] } = (await client.findTopic(topic)) ?? {};
     const batches: Buffer[] = [];
     const first = fromStart ? undefined : expected.find((record) => record.topic === topic);
-    for (let fetchOffset = first?.offset ?? 0n; leader !== undefined; ) {
+    for (let fetchOffset = first?.offset ?? 0n; leader !== undefined;) {
       const topics = [{ topicId: topicId!, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 }] }];
       const response = await client.send(leader, fetch, { maxWaitMs: 0, minBytes: 0, maxBytes: 1 << 20, topics });
       const records = response?.responses[0]?.partitions[0]?.records;

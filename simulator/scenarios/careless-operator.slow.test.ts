@@ -95,32 +95,37 @@ test.each<{ story: string; brokers: number; steps: Untimed<Step>[] }>([
     steps: [work(...[0.1, 0.2, 0.3].map((which): Change => ({ kind: 'damage', which, inHeader: false })))],
   },
   { story: 'a voter is removed', brokers: 3, steps: [{ kind: 'remove-voter', host: 'broker-2' }] },
-])('the cluster serves every acknowledged record after these operator actions: $story', { timeout: 120_000 }, async ({
-  brokers,
-  steps,
-}) => {
-  const result = await runSteps(brokers, steps);
+])(
+  'the cluster serves every acknowledged record after these operator actions: $story',
+  { timeout: 120_000 },
+  async ({ brokers, steps }) => {
+    const result = await runSteps(brokers, steps);
 
-  expectNoFailure(result);
-  expect(result.acknowledged).toBeGreaterThan(50);
-  expect(result.read).toBe(result.acknowledged);
-  expect(result.counts).not.toHaveProperty('runs that needed an operator');
-});
+    expectNoFailure(result);
+    expect(result.acknowledged).toBeGreaterThan(50);
+    expect(result.read).toBe(result.acknowledged);
+    expect(result.counts).not.toHaveProperty('runs that needed an operator');
+  },
+);
 
-test.each([2, 3, 4])('%i brokers that start together from disk copies of different ages serve the data of the newest copy (C7)', {
-  timeout: 120_000,
-}, async (count) => {
-  const names = allHosts.slice(0, count);
-  const copies = names.map(
-    (host) => ({ kind: 'work', how: 'clean-stop', hosts: [{ host, change: { kind: 'copy' }, downMs: 100 }] }) as const,
-  );
-  const restored = names.map((host) => ({ host, change: restore, downMs: host === names.at(-1) ? 2700 : 0 }));
+test.each([2, 3, 4])(
+  '%i brokers that start together from disk copies of different ages serve the data of the newest copy (C7)',
+  {
+    timeout: 120_000,
+  },
+  async (count) => {
+    const names = allHosts.slice(0, count);
+    const copies = names.map(
+      (host) => ({ kind: 'work', how: 'clean-stop', hosts: [{ host, change: { kind: 'copy' }, downMs: 100 }] }) as const,
+    );
+    const restored = names.map((host) => ({ host, change: restore, downMs: host === names.at(-1) ? 2700 : 0 }));
 
-  const result = await runSteps(count, [...copies, { kind: 'work', how: 'kill', hosts: restored }]);
+    const result = await runSteps(count, [...copies, { kind: 'work', how: 'kill', hosts: restored }]);
 
-  expectNoFailure(result);
-  expect(result.counts).not.toHaveProperty('runs with an operator error');
-});
+    expectNoFailure(result);
+    expect(result.counts).not.toHaveProperty('runs with an operator error');
+  },
+);
 
 test('a broker stops instead of following restored voters that lack some of its committed metadata', {
   timeout: 120_000,

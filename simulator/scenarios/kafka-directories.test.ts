@@ -74,7 +74,7 @@ async function readCommitted(cluster: ScenarioCluster): Promise<string[]> {
   for (const topic of topics) {
     const leader = { host: cluster.leaderOf(topic), port: brokerPort };
     const { topicId, log } = cluster.replicaOn(leader.host, topic);
-    for (let fetchOffset = log.logStartOffset; ; ) {
+    for (let fetchOffset = log.logStartOffset; ;) {
       const at = { topicId, partition: 0, fetchOffset, isCompacted: topic === 'compacted' };
       const found = await cluster.waitFor(fetchBatches(client, leader, 'read_committed', at));
       if (found === undefined || found.batches.length === 0) break;

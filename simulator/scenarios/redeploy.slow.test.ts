@@ -22,14 +22,15 @@ const stories: Readonly<Record<string, readonly RedeployStep[]>> = {
   'a broker has a copy of the bucket': [{ afterMs, kind: 'mistake', mistake: 'old-copy', forMs: 3000 }],
 };
 
-test.each(
-  Object.keys(stories).flatMap((story) => [1, 3].map((count) => ({ story, count }))),
-)('no record is lost silently if $story ($count brokers)', async ({ story, count }) => {
-  const plan = drawRedeployPlan(1);
-  const topology = { brokers: Array.from({ length: count }, () => ({ rack: null, startMs: 0 })) };
+test.each(Object.keys(stories).flatMap((story) => [1, 3].map((count) => ({ story, count }))))(
+  'no record is lost silently if $story ($count brokers)',
+  async ({ story, count }) => {
+    const plan = drawRedeployPlan(1);
+    const topology = { brokers: Array.from({ length: count }, () => ({ rack: null, startMs: 0 })) };
 
-  const { failure, timeline, read } = await runPlan({ ...plan, topology, workload: { ...plan.workload, redeploys: stories[story]! } });
+    const { failure, timeline, read } = await runPlan({ ...plan, topology, workload: { ...plan.workload, redeploys: stories[story]! } });
 
-  expect(failure, timeline.join('\n')).toBeUndefined();
-  expect(read).toBeGreaterThan(0);
-});
+    expect(failure, timeline.join('\n')).toBeUndefined();
+    expect(read).toBeGreaterThan(0);
+  },
+);

@@ -203,7 +203,7 @@ export class QueuesWorkload implements RunningWorkload {
     for (const { partition } of partitions) {
       const end = this.#endOf({ name: deadLetterTopic, topicId, partitions: partitions.length }, partition);
       const read = async () => {
-        for (let fetchOffset = 0n; fetchOffset < end; ) {
+        for (let fetchOffset = 0n; fetchOffset < end;) {
           const leader = (await this.#verifier.findTopic(deadLetterTopic))?.partitions[partition]?.leader;
           const wanted = [{ partition, fetchOffset, partitionMaxBytes: 1 << 20 }];
           const response =

@@ -1,5 +1,5 @@
 /** Tests the LZ4 block decoder with random and damaged blocks, and compares it with liblz4. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { requireKoffi } from '#platform/node/optimizations/libc.ts';
 import { MalformedDataError } from '#protocol/compression/failures.ts';
@@ -133,8 +133,8 @@ describe.runIf(reference !== undefined)('compared with liblz4', () => {
     return size < 0 ? undefined : target.subarray(0, size);
   }
 
-  test('a valid block decodes to the same bytes, and only if it fits the maximum block size', () => {
-    fc.assert(
+  test('a valid block decodes to the same bytes, and only if it fits the maximum block size', async () => {
+    await fc.assert(
       fc.property(blocks(), ({ block, history, size }) => {
         expect(decode(block, history, size)?.content.equals(decodeWithReference(block, history)!)).toBe(true);
         expect(decode(block, history, size - 1) === undefined).toBe(true);
@@ -153,8 +153,8 @@ describe.runIf(reference !== undefined)('compared with liblz4', () => {
     { kind: 'a block with invalid distances', inputs: blocks(1) },
     { kind: 'a damaged block', inputs: damagedBlocks },
     { kind: 'a random block', inputs: randomBlocks },
-  ])('$kind is rejected by both, or decodes to the same bytes', ({ inputs }) => {
-    fc.assert(
+  ])('$kind is rejected by both, or decodes to the same bytes', async ({ inputs }) => {
+    await fc.assert(
       fc.property(inputs as typeof randomBlocks, ({ block, history }) => {
         const content = decode(block, history)?.content;
 
@@ -170,8 +170,8 @@ describe.runIf(reference !== undefined)('compared with liblz4', () => {
   });
 });
 
-test('a block with invalid distances never yields bytes of an earlier batch', () => {
-  fc.assert(
+test('a block with invalid distances never yields bytes of an earlier batch', async () => {
+  await fc.assert(
     fc.property(blocks(1), ({ block, history }) => {
       expect(decode(block, history)?.content.includes(marker) ?? false).toBe(false);
     }),

@@ -38,12 +38,12 @@ describe('a correct service', () => {
     expect(await explore(relay('exits-on-error'), { flags: ['--fault=failed-write:invoices#2'] })).toMatchObject(passed);
   });
 
-  test.each([
-    '"$@"; true',
-    '"$@" > /dev/null 2>&1; true',
-  ])('explore stops and restarts a service that runs inside sh -c %s', async (script) => {
-    expect(await explore(['sh', '-c', script, 'sh', ...relay()], { flags: ['--fault=restart:orders#1'] })).toMatchObject(passed);
-  });
+  test.each(['"$@"; true', '"$@" > /dev/null 2>&1; true'])(
+    'explore stops and restarts a service that runs inside sh -c %s',
+    async (script) => {
+      expect(await explore(['sh', '-c', script, 'sh', ...relay()], { flags: ['--fault=restart:orders#1'] })).toMatchObject(passed);
+    },
+  );
 
   test('a service passes even if it writes a status record at each start', async () => {
     expect(await explore(relay('greets'), { flags: ['--fault=restart:orders#1'] })).toMatchObject(passed);

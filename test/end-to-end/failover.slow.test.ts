@@ -74,41 +74,42 @@ describe('the HTTP API when one of three brokers is killed', { timeout: 180_000 
     await checkTopic(topic, others(victim), 0);
   });
 
-  test.each([
-    1, 2, 3,
-  ])('while broker %i is killed, no produce request returns 504, and each message exists once and in order (H1, H2)', async (victim) => {
-    const topic = `stream-${victim}`;
-    await cluster.post(victim, '/create-topic', { topic, partitions: 3 });
-    const [producer, reader] = others(victim);
-    let isDead = false;
-    const counts = [0, 0, 0];
-    const streams = [0, 1, 2].map(async (partition) => {
-      // Send messages before, during and after the kill of the broker.
-      for (let after = 0; after < 10; after += isDead ? 1 : 0) {
-        const at = counts[partition]!++;
-        const sent = { topic, partition, message: `${partition}/${at}` };
-        expect(await post(cluster.address(producer), '/produce', sent)).toEqual(offset(at));
-      }
-    });
+  test.each([1, 2, 3])(
+    'while broker %i is killed, no produce request returns 504, and each message exists once and in order (H1, H2)',
+    async (victim) => {
+      const topic = `stream-${victim}`;
+      await cluster.post(victim, '/create-topic', { topic, partitions: 3 });
+      const [producer, reader] = others(victim);
+      let isDead = false;
+      const counts = [0, 0, 0];
+      const streams = [0, 1, 2].map(async (partition) => {
+        // Send messages before, during and after the kill of the broker.
+        for (let after = 0; after < 10; after += isDead ? 1 : 0) {
+          const at = counts[partition]!++;
+          const sent = { topic, partition, message: `${partition}/${at}` };
+          expect(await post(cluster.address(producer), '/produce', sent)).toEqual(offset(at));
+        }
+      });
 
-    await eventually(
-      async () => Math.min(...counts),
-      (least) => least >= 5,
-    );
-    await cluster.end(victim, 'SIGKILL');
-    isDead = true;
-    await Promise.all(streams);
+      await eventually(
+        async () => Math.min(...counts),
+        (least) => least >= 5,
+      );
+      await cluster.end(victim, 'SIGKILL');
+      isDead = true;
+      await Promise.all(streams);
 
-    for (const partition of [0, 1, 2]) {
-      const count = counts[partition]!;
-      for (let i = 0; i < count; i++) {
-        const path = `/consume?topic=${topic}&partition=${partition}&offset=${i}`;
-        expect(await get(cluster.address(reader), path)).toEqual(message(i, `${partition}/${i}`));
+      for (const partition of [0, 1, 2]) {
+        const count = counts[partition]!;
+        for (let i = 0; i < count; i++) {
+          const path = `/consume?topic=${topic}&partition=${partition}&offset=${i}`;
+          expect(await get(cluster.address(reader), path)).toEqual(message(i, `${partition}/${i}`));
+        }
+        const end = `/consume?topic=${topic}&partition=${partition}&offset=${count}`;
+        expect((await cluster.get(reader, end)).status).toBe(204);
       }
-      const end = `/consume?topic=${topic}&partition=${partition}&offset=${count}`;
-      expect((await cluster.get(reader, end)).status).toBe(204);
-    }
-  });
+    },
+  );
 
   test.each([3])('while broker %i is killed, consume never returns 204 for an acknowledged message (H4)', async (victim) => {
     const topic = `consume-${victim}`;

@@ -52,7 +52,7 @@ export async function crashWithFullJournal(cluster: BrokerProcesses, options: Fu
   let [sequence, partition] = [1, 0];
   for (const name of ownFiles.journal) {
     const file = openSync(join(cluster.dataDirectoryOf(1), name), 'w');
-    for (let size = 0; size + frame.sizeWith(records.length) <= fileBytes; ) {
+    for (let size = 0; size + frame.sizeWith(records.length) <= fileBytes;) {
       do {
         const from = ends[partition]!++;
         records.writeBigInt64BE(from);

@@ -27,7 +27,7 @@ const here = (text: string) => text.replaceAll('localhost:8080', cluster.address
 /** Runs a command until it prints a record. Some commands start at the end of the topic, so records are written while it runs. */
 async function readWhile(write: () => Promise<unknown>, command: string): Promise<string> {
   const reader = new Program('bash', ['-c', `exec ${command}`]);
-  for (let hasRecord = false; !hasRecord; ) {
+  for (let hasRecord = false; !hasRecord;) {
     await write();
     hasRecord = await reader.until('"item":"tea"', { timeoutMs: 1_000 }).then(
       () => true,

@@ -54,29 +54,30 @@ const smallHeap = ['env', 'NODE_OPTIONS=--max-old-space-size=150 --max-semi-spac
 test.each([
   { megabytes: 1_000, lineBytes: 1_000 },
   { megabytes: 10, lineBytes: 2 },
-])('produce writes $megabytes MB in lines of $lineBytes bytes with 300 MiB of memory', { timeout: 300_000 }, async ({
-  megabytes,
-  lineBytes,
-}) => {
-  const topic = `lines-${lineBytes}`;
-  await createTopic(topic, 3);
-  const limit = 300 * 1024 * 1024;
-  const cgroup = MemoryCgroup.create(`produce-${process.pid}`, limit);
-  const program = produce(cgroup?.wrapper ?? smallHeap, topic);
-  onTestFinished(async () => {
-    program.signal('SIGKILL');
-    await program.ended;
-    cgroup?.remove();
-  });
-  const megabyte = Buffer.from(`${'x'.repeat(lineBytes - 1)}\n`.repeat(1e6 / lineBytes));
+])(
+  'produce writes $megabytes MB in lines of $lineBytes bytes with 300 MiB of memory',
+  { timeout: 300_000 },
+  async ({ megabytes, lineBytes }) => {
+    const topic = `lines-${lineBytes}`;
+    await createTopic(topic, 3);
+    const limit = 300 * 1024 * 1024;
+    const cgroup = MemoryCgroup.create(`produce-${process.pid}`, limit);
+    const program = produce(cgroup?.wrapper ?? smallHeap, topic);
+    onTestFinished(async () => {
+      program.signal('SIGKILL');
+      await program.ended;
+      cgroup?.remove();
+    });
+    const megabyte = Buffer.from(`${'x'.repeat(lineBytes - 1)}\n`.repeat(1e6 / lineBytes));
 
-  for (let sent = 0; sent < megabytes; sent++) if (!program.process.stdin!.write(megabyte)) await once(program.process.stdin!, 'drain');
-  const peak = 1024 * Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${program.process.pid}/status`, 'utf8'))![1]);
-  program.endInput();
+    for (let sent = 0; sent < megabytes; sent++) if (!program.process.stdin!.write(megabyte)) await once(program.process.stdin!, 'drain');
+    const peak = 1024 * Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${program.process.pid}/status`, 'utf8'))![1]);
+    program.endInput();
 
-  expect(await program.ended).toBe(0);
-  expect(peak).toBeLessThan(limit);
-  const ends = (await api.listPartitions({ topic })).partitions.map(({ latestOffset }) => Number(latestOffset));
-  expect(ends.reduce((sum, end) => sum + end)).toBe((megabytes * 1e6) / lineBytes);
-  expect(Math.min(...ends), 'records without a key are spread').toBeGreaterThan(0);
-});
+    expect(await program.ended).toBe(0);
+    expect(peak).toBeLessThan(limit);
+    const ends = (await api.listPartitions({ topic })).partitions.map(({ latestOffset }) => Number(latestOffset));
+    expect(ends.reduce((sum, end) => sum + end)).toBe((megabytes * 1e6) / lineBytes);
+    expect(Math.min(...ends), 'records without a key are spread').toBeGreaterThan(0);
+  },
+);

@@ -37,17 +37,19 @@ async function powerShell(script: string): Promise<string> {
 
 const examples = codeBlocksOf('docs/systems.md').filter(({ language }) => language === 'powershell');
 
-test.each(examples)('the PowerShell example in line $line prints the output that its comments show', { timeout: 90_000 }, async ({
-  code,
-}) => {
-  const shown = [...code.matchAll(/^# (.*\n)/gm)].map(([, line]) => line).join('');
-  // `...` stands for text that differs each time.
-  const pattern = shown.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&').replaceAll('\\.\\.\\.', '.+');
+test.each(examples)(
+  'the PowerShell example in line $line prints the output that its comments show',
+  { timeout: 90_000 },
+  async ({ code }) => {
+    const shown = [...code.matchAll(/^# (.*\n)/gm)].map(([, line]) => line).join('');
+    // `...` stands for text that differs each time.
+    const pattern = shown.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&').replaceAll('\\.\\.\\.', '.+');
 
-  const printed = await powerShell(code.replaceAll(/localhost:808([0-2])/g, (_, digit: string) => cluster.address(Number(digit) + 1)));
+    const printed = await powerShell(code.replaceAll(/localhost:808([0-2])/g, (_, digit: string) => cluster.address(Number(digit) + 1)));
 
-  expect(printed).toMatch(new RegExp(`^${pattern}$`));
-});
+    expect(printed).toMatch(new RegExp(`^${pattern}$`));
+  },
+);
 
 test('the completion script for PowerShell completes a word, and suggests the next one', { timeout: 90_000 }, async () => {
   const printed = await powerShell(`kafka-lite-cluster completion pwsh | Out-String | Invoke-Expression

@@ -62,32 +62,36 @@ test.each([
   { repair: 'restored', values: ['paid', 'sent'] },
   { repair: 'restored from a snapshot', values: ['paid'] },
   { repair: 'removed, and the topic accepts data loss', values: [] },
-])("a partition's only replica comes back online if its corrupt log is $repair", {
-  timeout: 120_000,
-}, async ({ values }) => {
-  await using brokers = await BrokerProcesses.start(1);
-  await ask(brokers, 1, 'POST', '/v1/topics', { name: 'orders', partitions: 1 });
-  await ask(brokers, 1, 'POST', '/v1/topics/orders/records', [{ value: 'paid' }]);
-  await ask(brokers, 1, 'POST', '/v1/topics/orders/records', [{ value: 'sent' }]);
-  await brokers.kill(1, 'SIGTERM');
-  const file = `${brokers.dataDirectoryOf(1)}/orders-0/00000000000000000000.log`;
-  const intact = readFileSync(file);
-  writeFileSync(file, Buffer.from(intact).fill('damage', 8));
-  brokers.startBroker(1);
-  await brokers.waitUntilReady();
-  const describe = () => ask<{ partitions: { leader: number | null }[] }>(brokers, 1, 'GET', '/v1/topics/orders/partitions');
-  await eventually(describe, ({ partitions }) => partitions[0]!.leader === null, 30_000);
-  if (values.length === 0) await ask(brokers, 1, 'PATCH', '/v1/topics/orders/config', { 'unclean.leader.election.enable': 'true' });
-  await brokers.kill(1, 'SIGTERM');
+])(
+  "a partition's only replica comes back online if its corrupt log is $repair",
+  {
+    timeout: 120_000,
+  },
+  async ({ values }) => {
+    await using brokers = await BrokerProcesses.start(1);
+    await ask(brokers, 1, 'POST', '/v1/topics', { name: 'orders', partitions: 1 });
+    await ask(brokers, 1, 'POST', '/v1/topics/orders/records', [{ value: 'paid' }]);
+    await ask(brokers, 1, 'POST', '/v1/topics/orders/records', [{ value: 'sent' }]);
+    await brokers.kill(1, 'SIGTERM');
+    const file = `${brokers.dataDirectoryOf(1)}/orders-0/00000000000000000000.log`;
+    const intact = readFileSync(file);
+    writeFileSync(file, Buffer.from(intact).fill('damage', 8));
+    brokers.startBroker(1);
+    await brokers.waitUntilReady();
+    const describe = () => ask<{ partitions: { leader: number | null }[] }>(brokers, 1, 'GET', '/v1/topics/orders/partitions');
+    await eventually(describe, ({ partitions }) => partitions[0]!.leader === null, 30_000);
+    if (values.length === 0) await ask(brokers, 1, 'PATCH', '/v1/topics/orders/config', { 'unclean.leader.election.enable': 'true' });
+    await brokers.kill(1, 'SIGTERM');
 
-  if (values.length === 0) rmSync(dirname(file), { recursive: true });
-  else writeFileSync(file, intact.subarray(0, (intact.length * values.length) / 2));
-  if (values.length === 1) rmSync(`${brokers.dataDirectoryOf(1)}/recovery-point-offset-checkpoint`);
-  brokers.startBroker(1);
-  await brokers.waitUntilReady();
+    if (values.length === 0) rmSync(dirname(file), { recursive: true });
+    else writeFileSync(file, intact.subarray(0, (intact.length * values.length) / 2));
+    if (values.length === 1) rmSync(`${brokers.dataDirectoryOf(1)}/recovery-point-offset-checkpoint`);
+    brokers.startBroker(1);
+    await brokers.waitUntilReady();
 
-  expect(await readValues(brokers, 1)).toEqual(values);
-});
+    expect(await readValues(brokers, 1)).toEqual(values);
+  },
+);
 
 test('`adopt` keeps a log that starts above offset 0 even if the checkpoint files are empty, and reports its repairs', {
   timeout: 120_000,

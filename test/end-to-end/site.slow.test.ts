@@ -206,17 +206,15 @@ describe.runIf(hasChromium)('the site', () => {
     await expect.poll(copied).toEqual(commands);
   });
 
-  test.each([
-    '',
-    'getting-started.html',
-    'architecture.html',
-    'reference/command-line.html',
-  ])('the page /%s fits on a phone, and has the trademark notice', async (path) => {
-    const page = await open(path, phone);
+  test.each(['', 'getting-started.html', 'architecture.html', 'reference/command-line.html'])(
+    'the page /%s fits on a phone, and has the trademark notice',
+    async (path) => {
+      const page = await open(path, phone);
 
-    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(phone.viewport.width);
-    expect(await page.getByText('not endorsed by, The Apache Software Foundation').isVisible()).toBe(true);
-  });
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(phone.viewport.width);
+      expect(await page.getByText('not endorsed by, The Apache Software Foundation').isVisible()).toBe(true);
+    },
+  );
 
   test.each(['light', 'dark'])('the %s theme shows its own pictures, and readable text', async (colorScheme) => {
     const page = await open('architecture.html', { colorScheme });

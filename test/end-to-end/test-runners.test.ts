@@ -33,17 +33,13 @@ test.each([
     concurrent: '{ concurrency: 5 }',
     summary: /# pass 9\n/,
   },
-])('with $runner, concurrent tests keep their records, and a timeout shows the state of the cluster', async ({
-  runner,
-  entry,
-  command,
-  concurrent,
-  summary,
-}) => {
-  const file = `${entry}.test.mjs`;
-  writeFileSync(
-    join(project, file),
-    `import assert from 'node:assert/strict';
+])(
+  'with $runner, concurrent tests keep their records, and a timeout shows the state of the cluster',
+  async ({ runner, entry, command, concurrent, summary }) => {
+    const file = `${entry}.test.mjs`;
+    writeFileSync(
+      join(project, file),
+      `import assert from 'node:assert/strict';
     import { describe, test } from '${runner}';
     import { useCluster } from 'kafka-lite-cluster/${entry}';
     const topics = [...'abcdefgh'];
@@ -59,39 +55,39 @@ test.each([
     });
     test('later', async () => assert.equal((await cluster.records('a')).length, 0));
     test('timeout', { timeout: 100 }, () => cluster.waitFor.group('billing', 'stable'));`,
-  );
+    );
 
-  const { stdout, stderr } = await run(process.execPath, [...command, file], { cwd: project, env });
+    const { stdout, stderr } = await run(process.execPath, [...command, file], { cwd: project, env });
 
-  expect(stdout + stderr).toMatch(summary);
-  expect(stdout + stderr).toContain('still waiting for group billing stable');
-});
+    expect(stdout + stderr).toMatch(summary);
+    expect(stdout + stderr).toContain('still waiting for group billing stable');
+  },
+);
 
 test.each([
   { config: {}, explores: false, expected: [30_000, 30_000] },
   { config: { testTimeout: 4_000, hookTimeout: 45_000 }, explores: false, expected: [4_000, 45_000] },
   { config: { testTimeout: 900_000 }, explores: true, expected: [900_000, 30_000] },
-])('with the Vitest config $config, useCluster leaves tests and hooks the timeouts $expected, and a test keeps its own', async ({
-  config,
-  explores,
-  expected,
-}) => {
-  writeFileSync(join(project, 'own.config.mjs'), `export default { test: ${JSON.stringify(config)} };`);
-  writeFileSync(
-    join(project, 'timeouts.test.mjs'),
-    `import { test } from 'vitest';
+])(
+  'with the Vitest config $config, useCluster leaves tests and hooks the timeouts $expected, and a test keeps its own',
+  async ({ config, explores, expected }) => {
+    writeFileSync(join(project, 'own.config.mjs'), `export default { test: ${JSON.stringify(config)} };`);
+    writeFileSync(
+      join(project, 'timeouts.test.mjs'),
+      `import { test } from 'vitest';
     import { useCluster } from 'kafka-lite-cluster/vitest';
     useCluster(); // ${explores ? 'cluster.explore(...)' : ''}
     test('usual', ({ task }) => console.log('usual', task.timeout + ',' + __vitest_worker__.config.hookTimeout));
     test('own', ({ task }) => console.log('own', String(task.timeout)), 5000);`,
-  );
+    );
 
-  const args = [join(vitest, 'vitest.mjs'), 'run', '--config=own.config.mjs', '--disableConsoleIntercept', 'timeouts.test.mjs'];
-  const { stdout } = await run(process.execPath, args, { cwd: project, env });
+    const args = [join(vitest, 'vitest.mjs'), 'run', '--config=own.config.mjs', '--disableConsoleIntercept', 'timeouts.test.mjs'];
+    const { stdout } = await run(process.execPath, args, { cwd: project, env });
 
-  expect(stdout).toContain(`usual ${expected}\n`);
-  expect(stdout).toContain('own 5000\n');
-});
+    expect(stdout).toContain(`usual ${expected}\n`);
+    expect(stdout).toContain('own 5000\n');
+  },
+);
 
 test("the directory of storage: 'disk' is removed after its process was interrupted", async () => {
   const temporary = mkdtempSync(join(project, 'tmp-'));

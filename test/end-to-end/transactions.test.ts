@@ -128,21 +128,26 @@ test('aborting a hanging transaction is refused while a transaction coordinator 
 test.each([
   { topic: 'denied', resourceName: 'denied', error: 'a DENY ACL hides' },
   { topic: 'unlisted', resourceName: '*', error: 'needs DESCRIBE on all transactional ids' },
-])('a running transaction gets no abort marker if an ACL for $resourceName hides its transactional id', async ({
-  topic,
-  resourceName,
-  error,
-}) => {
-  await createTopic(topic);
-  const transaction = await openTransaction(brokers, topic, topic);
-  const acl = { resourceType: 'transactionalId', resourceName, principal: 'User:ANONYMOUS', operation: 'all', permission: 'deny' } as const;
-  await api.createAcls({ acls: [acl] });
+])(
+  'a running transaction gets no abort marker if an ACL for $resourceName hides its transactional id',
+  async ({ topic, resourceName, error }) => {
+    await createTopic(topic);
+    const transaction = await openTransaction(brokers, topic, topic);
+    const acl = {
+      resourceType: 'transactionalId',
+      resourceName,
+      principal: 'User:ANONYMOUS',
+      operation: 'all',
+      permission: 'deny',
+    } as const;
+    await api.createAcls({ acls: [acl] });
 
-  await expect(api.abortHangingTransaction(startOf(topic))).rejects.toThrow(error);
+    await expect(api.abortHangingTransaction(startOf(topic))).rejects.toThrow(error);
 
-  await api.deleteAcls({ user: 'ANONYMOUS' });
-  await transaction.commit();
-});
+    await api.deleteAcls({ user: 'ANONYMOUS' });
+    await transaction.commit();
+  },
+);
 
 test('`doctor` and `find-hanging` find the transaction of an unknown producer, and the command they suggest aborts it', async () => {
   await createTopic('orphan');

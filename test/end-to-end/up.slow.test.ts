@@ -198,7 +198,7 @@ test('in a clone without installed dependencies, `npm start` still reports that 
   const program = new Program('bash', ['-c', expandNpmCommand('npm start')], { cwd: clone, env: { NODE_OPTIONS: pretend } });
 
   expect(await program.ended).toBe(2);
-  expect(program.errors).toContain('needs Node 22.19 or later');
+  expect(program.errors).toContain('needs Node 26 or later');
 });
 
 test('if brokers start slowly, `up` names those that are not ready, and prints no warnings about --peers', async () => {
@@ -258,34 +258,35 @@ function killBrokers(program: Program): void {
 test.each([
   { flag: '--memory', children: 0 },
   { flag: '--data=data', children: 3 },
-])('`up $flag` has $children child processes, and each broker can be stopped, paused and isolated over HTTP', async ({
-  flag,
-  children,
-}) => {
-  const [port] = (await freePorts(3)) as [number];
-  const program = up(newDirectory(), port, flag);
-  await program.until('3 brokers are ready.', { timeoutMs: 60_000 });
-  expect(childrenOf(program)).toHaveLength(children);
-  const change = async (broker: number, faults: object) =>
-    expect((await http('PUT', `http://localhost:${port + 2}/v1/faults/${broker}`, JSON.stringify(faults))).status).toBe(200);
-  const responds = () => respondsOn(port + 1);
+])(
+  '`up $flag` has $children child processes, and each broker can be stopped, paused and isolated over HTTP',
+  async ({ flag, children }) => {
+    const [port] = (await freePorts(3)) as [number];
+    const program = up(newDirectory(), port, flag);
+    await program.until('3 brokers are ready.', { timeoutMs: 60_000 });
+    expect(childrenOf(program)).toHaveLength(children);
+    const change = async (broker: number, faults: object) =>
+      expect((await http('PUT', `http://localhost:${port + 2}/v1/faults/${broker}`, JSON.stringify(faults))).status).toBe(200);
+    const responds = () => respondsOn(port + 1);
 
-  for (const [fault, end] of [
-    [{ state: 'stopped' }, { state: 'running' }],
-    [{ state: 'paused' }, { state: 'running' }],
-    [{ isolated: true }, { isolated: false }],
-    [{ delayMs: 2_000 }, { delayMs: 0 }],
-  ] as const) {
-    await change(2, fault);
-    await eventually(responds, (isUp) => !isUp);
-    await change(2, end);
-    await eventually(responds, (isUp) => isUp);
-  }
+    for (const [fault, end] of [
+      [{ state: 'stopped' }, { state: 'running' }],
+      [{ state: 'paused' }, { state: 'running' }],
+      [{ isolated: true }, { isolated: false }],
+      [{ delayMs: 2_000 }, { delayMs: 0 }],
+    ] as const) {
+      await change(2, fault);
+      await eventually(responds, (isUp) => !isUp);
+      await change(2, end);
+      await eventually(responds, (isUp) => isUp);
+    }
 
-  await change(1, { state: 'paused' });
-  expect(await stopped(program), program.output + program.errors).toBe(0);
-  expect(program.errors).not.toMatch(/crashed|did not stop/);
-}, 120_000);
+    await change(1, { state: 'paused' });
+    expect(await stopped(program), program.output + program.errors).toBe(0);
+    expect(program.errors).not.toMatch(/crashed|did not stop/);
+  },
+  120_000,
+);
 
 test('brokers of `up --memory` keep their records when a majority is stopped and started again', async () => {
   const [port] = (await freePorts(3)) as [number];
@@ -311,56 +312,61 @@ test('brokers of `up --memory` keep their records when a majority is stopped and
   await eventually(read, (text) => records.every(({ value }) => text.includes(value)));
 }, 120_000);
 
-test.each(['--memory', '--data=data'])('brokers of `up %s` refuse connections before their descriptors run out', async (flag) => {
-  const [port] = (await freePorts(3)) as [number];
-  const command = ['ulimit -n 512 && exec "$@"', 'sh', process.execPath, mainFile, 'up', `--port=${port}`, flag];
-  const program = new Program('sh', ['-c', ...command], { cwd: newDirectory() });
-  programs.push(program);
-  await program.until('3 brokers are ready.', { timeoutMs: 60_000 });
-  const metadataRequest = Buffer.from([0, 0, 0, 14, 0, 3, 0, 0, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0]);
-  /** Opens connections until the broker closes one. @returns the number that it has answered */
-  const fill = async (brokerPort: number) => {
-    for (let count = 0; ; count++) {
-      const socket = connect(brokerPort, 'localhost').on('error', () => {});
-      onTestFinished(() => void socket.destroy());
-      socket.write(metadataRequest);
-      if (await new Promise((resolve) => socket.once('data', () => resolve(false)).once('close', () => resolve(true)))) return count;
-    }
-  };
+test.each(['--memory', '--data=data'])(
+  'brokers of `up %s` refuse connections before their descriptors run out',
+  async (flag) => {
+    const [port] = (await freePorts(3)) as [number];
+    const command = ['ulimit -n 512 && exec "$@"', 'sh', process.execPath, mainFile, 'up', `--port=${port}`, flag];
+    const program = new Program('sh', ['-c', ...command], { cwd: newDirectory() });
+    programs.push(program);
+    await program.until('3 brokers are ready.', { timeoutMs: 60_000 });
+    const metadataRequest = Buffer.from([0, 0, 0, 14, 0, 3, 0, 0, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0]);
+    /** Opens connections until the broker closes one. @returns the number that it has answered */
+    const fill = async (brokerPort: number) => {
+      for (let count = 0; ; count++) {
+        const socket = connect(brokerPort, 'localhost').on('error', () => {});
+        onTestFinished(() => void socket.destroy());
+        socket.write(metadataRequest);
+        if (await new Promise((resolve) => socket.once('data', () => resolve(false)).once('close', () => resolve(true)))) return count;
+      }
+    };
 
-  for (const id of [1, 2, 3]) expect(await fill(port + id - 1)).toBeGreaterThan(120);
+    for (const id of [1, 2, 3]) expect(await fill(port + id - 1)).toBeGreaterThan(120);
 
-  await program.untilError('ulimit -n');
-}, 120_000);
+    await program.untilError('ulimit -n');
+  },
+  120_000,
+);
 
 const counts = [1, 2, 3, 4];
 
-test.each(
-  counts.flatMap((first) => counts.map((second) => [first, second] as const)),
-)('after `up --count=%i`, `up --count=%i` serves all records, or refuses with a count that does', async (firstCount, secondCount) => {
-  const directory = newDirectory();
-  const [port] = (await freePorts(4)) as [number];
-  const partitions = [0, 1, 2, 3];
-  const start = async (count: number | string) => {
-    const program = up(directory, port, `--count=${count}`, '--json');
-    await Promise.race([program.until('\n').catch(() => program.ended), program.ended]);
-    return program;
-  };
-  const produce = async (partition: number) => (await post(port, '/produce', { topic: 'test', partition, message: 'kept' })).body;
-  const first = await start(firstCount);
-  await post(port, '/create-topic', { topic: 'test', partitions: partitions.length });
-  for (const partition of partitions) expect(await produce(partition)).toBe('{"offset":0}');
-  expect(await stopped(first)).toBe(0);
+test.each(counts.flatMap((first) => counts.map((second) => [first, second] as const)))(
+  'after `up --count=%i`, `up --count=%i` serves all records, or refuses with a count that does',
+  async (firstCount, secondCount) => {
+    const directory = newDirectory();
+    const [port] = (await freePorts(4)) as [number];
+    const partitions = [0, 1, 2, 3];
+    const start = async (count: number | string) => {
+      const program = up(directory, port, `--count=${count}`, '--json');
+      await Promise.race([program.until('\n').catch(() => program.ended), program.ended]);
+      return program;
+    };
+    const produce = async (partition: number) => (await post(port, '/produce', { topic: 'test', partition, message: 'kept' })).body;
+    const first = await start(firstCount);
+    await post(port, '/create-topic', { topic: 'test', partitions: partitions.length });
+    for (const partition of partitions) expect(await produce(partition)).toBe('{"offset":0}');
+    expect(await stopped(first)).toBe(0);
 
-  let second = await start(secondCount);
-  if (secondCount < firstCount && second.output === '') {
-    expect(await second.ended).toBe(2);
-    second = await start(/Use --count=(\d)/.exec(second.errors)![1]!);
-  }
+    let second = await start(secondCount);
+    if (secondCount < firstCount && second.output === '') {
+      expect(await second.ended).toBe(2);
+      second = await start(/Use --count=(\d)/.exec(second.errors)![1]!);
+    }
 
-  for (const partition of partitions) {
-    expect((await get(port, `/consume?topic=test&partition=${partition}&offset=0`)).body, second.errors).toContain('kept');
-    expect(await produce(partition), second.errors).toBe('{"offset":1}');
-  }
-  expect(await stopped(second)).toBe(0);
-});
+    for (const partition of partitions) {
+      expect((await get(port, `/consume?topic=test&partition=${partition}&offset=0`)).body, second.errors).toContain('kept');
+      expect(await produce(partition), second.errors).toBe('{"offset":1}');
+    }
+    expect(await stopped(second)).toBe(0);
+  },
+);

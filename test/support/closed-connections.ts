@@ -20,7 +20,7 @@ export async function countRetainedConnections(forMs = 5_000): Promise<number> {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   // Collect several times, because Node frees native objects only after their JavaScript objects are gone.
-  for (const end = performance.now() + forMs; ; ) {
+  for (const end = performance.now() + forMs; ;) {
     await sleep(20);
     collect();
     const count = [...sockets].filter((socket) => socket.deref()?.destroyed).length;

@@ -211,7 +211,7 @@ export class KafkaClient {
 
   /** Fetches all records from an offset to the end of the partition. */
   async *records(topic: string, partition: number, from = 0n): AsyncGenerator<LogRecord, void, undefined> {
-    for (let next = from; ; ) {
+    for (let next = from; ;) {
       const read = await this.#followLeader(() => this.fetch(topic, partition, next));
       // After a restart of the leader, the high watermark may be too low for a moment.
       // ListOffsets then returns an error (KIP-207), but a fetch request succeeds and returns too few records.
@@ -239,7 +239,7 @@ export class KafkaClient {
   /** Reads a partition like a read_committed consumer, up to the last stable offset. @throws KafkaError with the partition's error */
   async readCommitted(topic: string, partition: number, from = 0n): Promise<{ records: LogRecord[]; lastStableOffset: bigint }> {
     const records: LogRecord[] = [];
-    for (let offset = from; ; ) {
+    for (let offset = from; ;) {
       const { batches, aborted, lastStableOffset } = await this.#followLeader(() => this.#fetchOrThrow(topic, { partition, offset }, 1));
       if (batches.length === 0) return { records, lastStableOffset };
       // Like Kafka's consumer, skip the records of an aborted transaction, from its first offset to its marker.

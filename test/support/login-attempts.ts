@@ -56,7 +56,7 @@ export async function trySasl({ port, from }: Pick<Attempt, 'port' | 'from'>, me
   try {
     connection.send(...encodeRequest(saslHandshake, 1, header, { mechanism }));
     if ((await connection.next()) === 'closed') return 'retry';
-    for (let authBytes = await exchange.next(undefined); authBytes !== undefined; ) {
+    for (let authBytes = await exchange.next(undefined); authBytes !== undefined;) {
       connection.send(...encodeRequest(saslAuthenticate, 1, header, { authBytes }));
       const frame = await connection.next();
       if (frame === 'closed') return 'retry';

@@ -1,5 +1,5 @@
 /** Vitest runs this before each test file. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, vi } from 'vitest';
 import { setHeapFlags } from '#platform/node/optimizations/heap-flags.ts';
 import { testSeed } from './seed.ts';

@@ -92,16 +92,16 @@ test.each([
   { what: 'a value of 17 MiB', record: { value: Buffer.alloc(17 * 1024 * 1024) } },
   { what: 'an uncompressed value of 5 MiB', record: { value: Buffer.alloc(5 * 1024 * 1024) }, compression: 'none' as const },
   { what: '200,000 empty headers', record: { value: null, headers: Array(200_000).fill({ key: '', value: null }) } },
-])('a batch with $what is too large to decode in a server with little memory, but not in the CLI', async ({
-  record,
-  compression = 'zstd' as const,
-}) => {
-  const fetched = { records: buildRecordBatch({ records: [record], compression }) };
+])(
+  'a batch with $what is too large to decode in a server with little memory, but not in the CLI',
+  async ({ record, compression = 'zstd' as const }) => {
+    const fetched = { records: buildRecordBatch({ records: [record], compression }) };
 
-  expect(await decodeBatches(server, fetched, 0n)).toMatchObject([{ records: [], nextOffset: 1n, isTooLarge: true }]);
-  expect((await decodeBatches({ ...server, decompression: undefined }, fetched, 0n))[0]!.records).toHaveLength(1);
-  expect(server.decompression.usedBytes).toBe(0);
-});
+    expect(await decodeBatches(server, fetched, 0n)).toMatchObject([{ records: [], nextOffset: 1n, isTooLarge: true }]);
+    expect((await decodeBatches({ ...server, decompression: undefined }, fetched, 0n))[0]!.records).toHaveLength(1);
+    expect(server.decompression.usedBytes).toBe(0);
+  },
+);
 
 test.each([
   { accountMiB: 40, records: 1, isTooLarge: undefined },

@@ -75,7 +75,7 @@ export async function sendToLeaders<T extends TopicPartition, R>(
 ): Promise<PartitionResult<R>[]> {
   const deadline = cluster.clock.monotonic() + cluster.retryTimeoutMs;
   const results = new Map<T, PartitionResult<R>>();
-  for (let pending: readonly T[] = items; pending.length > 0; ) {
+  for (let pending: readonly T[] = items; pending.length > 0;) {
     const byLeader = new Map<number, PartitionRequest<T>[]>();
     const names = [...new Set(pending.map(({ topic }) => topic))];
     await cluster.refresh(names);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { LogRecord } from '#protocol';
 import type { ValueFormat } from '#text';
@@ -29,8 +29,8 @@ const written = ({ key, value, headers, timestamp, ...rest }: ParsedRecord) => (
   timestamp: BigInt(timestamp!),
 });
 
-test.each<ValueFormat>(['json', 'text', 'base64'])('a record is unchanged after it is formatted as %s and parsed again', (format) => {
-  fc.assert(
+test.each<ValueFormat>(['json', 'text', 'base64'])('a record is unchanged after it is formatted as %s and parsed again', async (format) => {
+  await fc.assert(
     fc.property(arbitraryRecord, (record) => {
       const line = recordJson.recordAsJson(JSON.stringify('orders'), 3, record, format);
 

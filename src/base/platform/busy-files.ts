@@ -18,7 +18,7 @@ export function isBusyError(error: unknown): boolean {
 /** Repeats a synchronous operation while its file is busy. Blocks the event loop for up to 2 s. */
 export function retryWhileBusy<Result>(block: FileSystem['block'], operation: () => Result): Result {
   let backoff: Backoff | undefined;
-  for (let waitedMs = 0; ; ) {
+  for (let waitedMs = 0; ;) {
     try {
       return operation();
     } catch (error) {
@@ -50,7 +50,7 @@ interface BackgroundRetry {
 export async function retryInBackground<Result>(options: BackgroundRetry, operation: () => Result | Promise<Result>): Promise<Result> {
   const { sleep, timeoutMs, isWaitingForOthers = () => true, isRetriable = isBusyError } = options;
   const backoff = new Backoff(backoffs.busyFile);
-  for (let waitedMs = 0; ; ) {
+  for (let waitedMs = 0; ;) {
     try {
       return await operation();
     } catch (error) {

@@ -37,23 +37,22 @@ test.each([
   { previous: [first], ageMs: 29_000, expected: first, because: 'it is recent' },
   { previous: [first], ageMs: 31_000, expected: undefined, because: 'it is too old' },
   { previous: [first, { errorCode: 'ENOTFOUND' }], ageMs: 0, expected: undefined, because: 'the name was removed since' },
-])('a slow DNS lookup falls back to the previous answer only if that answer is still valid: $because', async ({
-  previous,
-  ageMs,
-  expected,
-}) => {
-  const { lookups, queries, pass } = createLookups();
-  for (const answer of previous) {
-    lookups.start('kafka-1');
-    queries.at(-1)!(answer);
-  }
-  await pass(ageMs);
+])(
+  'a slow DNS lookup falls back to the previous answer only if that answer is still valid: $because',
+  async ({ previous, ageMs, expected }) => {
+    const { lookups, queries, pass } = createLookups();
+    for (const answer of previous) {
+      lookups.start('kafka-1');
+      queries.at(-1)!(answer);
+    }
+    await pass(ageMs);
 
-  const lookup = lookups.start('kafka-1');
-  await pass(200);
+    const lookup = lookups.start('kafka-1');
+    await pass(200);
 
-  expect(lookup.answer).toEqual(expected);
-});
+    expect(lookup.answer).toEqual(expected);
+  },
+);
 
 test('a DNS query without an answer fails after 30 s, and an answer that arrives later is cached for the next lookup', async () => {
   const { lookups, queries, pass } = createLookups();

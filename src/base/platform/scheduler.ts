@@ -132,7 +132,7 @@ export class Scheduler {
   async #finishLater<Result>(task: Task<Result>, firstAwaited: Promise<void> | undefined, user: string): Promise<Result> {
     let queue: Queue | Turns = this.#newWork;
     const step = () => task.next();
-    for (let awaited: unknown = firstAwaited; ; ) {
+    for (let awaited: unknown = firstAwaited; ;) {
       if (awaited instanceof Promise) await awaited;
       if (!this.#hasTime()) {
         await this.#waitIn(queue, user);

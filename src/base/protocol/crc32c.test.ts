@@ -1,5 +1,5 @@
 import { crc32c as wasmCrc32c } from '@platformatic/wasm-utils';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { crc32c, loadNativeCrc32c, portableCrc32c } from './crc32c.ts';
 
@@ -19,9 +19,9 @@ test.each([
   expect(portableCrc32c(bytes)).toBe(expected);
 });
 
-test('the JavaScript, native and WebAssembly implementations compute the same CRC-32C', () => {
+test('the JavaScript, native and WebAssembly implementations compute the same CRC-32C', async () => {
   const native = loadNativeCrc32c() ?? wasmCrc32c;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 3000 }), fc.nat(3000), fc.nat(3000), (bytes, one, other) => {
       const from = Math.min(one, other, bytes.length);
       const to = Math.min(Math.max(one, other), bytes.length);

@@ -17,19 +17,9 @@ test.each([
   expect(parseDuration(text)).toBe(expected);
 });
 
-test.each([
-  '',
-  '30',
-  'P',
-  'PT',
-  'P1M',
-  '6M',
-  '6 M',
-  '-5s',
-  '5 years',
-  '1h30',
-  'long',
-  '999999999999999w',
-])('"%s" is not a duration', (text) => {
-  expect(parseDuration(text)).toBeUndefined();
-});
+test.each(['', '30', 'P', 'PT', 'P1M', '6M', '6 M', '-5s', '5 years', '1h30', 'long', '999999999999999w'])(
+  '"%s" is not a duration',
+  (text) => {
+    expect(parseDuration(text)).toBeUndefined();
+  },
+);

@@ -46,7 +46,7 @@ export function endOfValue(text: string, at: number): number {
 
 /** Returns the position after the string that starts at `at`. */
 export function endOfString(text: string, at: number): number {
-  for (at++; at < text.length; ) {
+  for (at++; at < text.length;) {
     at = skipMatch(partOfString, text, at);
     if (text.charCodeAt(at) === quote) return at + 1;
   }

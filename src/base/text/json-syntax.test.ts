@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { endOfValidValue, isJson, notJson } from './json-syntax.ts';
 import { findJsonError } from './json-text.ts';
@@ -22,8 +22,8 @@ function errorOf(read: () => unknown): unknown {
   }
 }
 
-test('the syntax check accepts exactly the texts that JSON.parse accepts, and reports the same errors', () => {
-  fc.assert(
+test('the syntax check accepts exactly the texts that JSON.parse accepts, and reports the same errors', async () => {
+  await fc.assert(
     fc.property(damagedJson, (text) => {
       const expected = findJsonError(text);
 
@@ -39,8 +39,8 @@ test('the syntax check accepts exactly the texts that JSON.parse accepts, and re
 test.each([
   { what: 'deep', wrap: (json: string) => `[[[[[${json}]]]]]` },
   { what: 'long', wrap: (json: string) => `["${'x'.repeat(20_000)}",${json}]` },
-])('the syntax check of a $what value accepts the same texts as JSON.parse', ({ wrap }) => {
-  fc.assert(
+])('the syntax check of a $what value accepts the same texts as JSON.parse', async ({ wrap }) => {
+  await fc.assert(
     fc.property(damagedJson.map(wrap), (text) => {
       expect(endOfValidValue(text, 0) === text.length).toBe(findJsonError(text) === undefined);
     }),
@@ -58,8 +58,8 @@ test.each(['{"value":1 "key":2}]', '{"value":1}]{}'])('the error in a later grou
   expect(errorOf(() => [...splitRecords(text, 0)])).toBe(findJsonError(text)!.replace(/ \(line .*/, ''));
 });
 
-test('the fields of a record keep their source text, with any white space', () => {
-  fc.assert(
+test('the fields of a record keep their source text, with any white space', async () => {
+  await fc.assert(
     fc.property(validJson, (json) => {
       const { key, value } = splitRecord(` { "key" : ${json} ,"value":0,\n"v\\u0061lue":${json}} `);
 

@@ -11,14 +11,12 @@ test.each([
   { from: '', to: null, topic: 'prices', expected: undefined },
   { from: null, to: '', topic: 'prices', expected: undefined },
   { from: 'cake', to: 'cake', topic: 'other', expected: undefined },
-])('a record with key $from from prices-3, resent to $topic with key $to, is assigned the partition $expected', ({
-  from,
-  to,
-  topic,
-  expected,
-}) => {
-  expect(keptPartition({ topic: 'prices', partition: 3, key: bytesOf(from) }, { topic, key: bytesOf(to) })).toBe(expected);
-});
+])(
+  'a record with key $from from prices-3, resent to $topic with key $to, is assigned the partition $expected',
+  ({ from, to, topic, expected }) => {
+    expect(keptPartition({ topic: 'prices', partition: 3, key: bytesOf(from) }, { topic, key: bytesOf(to) })).toBe(expected);
+  },
+);
 
 test.each([
   { 'kafka_dlt-original-topic': 'prices', 'kafka_dlt-original-partition': '\0\0\0\x05' },

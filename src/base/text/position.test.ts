@@ -21,15 +21,9 @@ test.each([
   expect(parsePosition(text)).toEqual(expected);
 });
 
-test.each([
-  '',
-  'group:',
-  'newest:',
-  'newest:-1',
-  '@-1',
-  '1e3',
-  '2026-02-29',
-  '2026-04-31T08:30+01:00',
-])('"%s" is not a position', (text) => {
-  expect(parsePosition(text)).toBeUndefined();
-});
+test.each(['', 'group:', 'newest:', 'newest:-1', '@-1', '1e3', '2026-02-29', '2026-04-31T08:30+01:00'])(
+  '"%s" is not a position',
+  (text) => {
+    expect(parsePosition(text)).toBeUndefined();
+  },
+);

@@ -56,7 +56,7 @@ export function* splitRecords(text: string, minLength: number): Generator<Record
   let start = 0;
   const fail = () => (start === 0 ? throwSyntaxError(text) : throwSyntaxErrorAfter(text, start));
   let at = skipSpace(text, skipSpace(text, 0) + 1);
-  for (let hasNext = text[at] !== ']'; hasNext; ) {
+  for (let hasNext = text[at] !== ']'; hasNext;) {
     const sources = new RecordSources();
     const end = sources.read(text, at);
     if (end === notJson) fail();

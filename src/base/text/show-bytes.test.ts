@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type ByteFormat, byteFormats, showBytes, showHeader } from './show-bytes.ts';
 
@@ -22,15 +22,12 @@ test.each([
   expect(showBytes(bytesOf(hex))).toEqual({ text, guess });
 });
 
-test.each([
-  'cake',
-  '12345678',
-  'a\tb\r\nü!',
-  'sixteen letters!',
-  uuid,
-])('the readable text %j is never mistaken for a binary number', (text) => {
-  expect(showBytes(Buffer.from(text))).toEqual({ text });
-});
+test.each(['cake', '12345678', 'a\tb\r\nü!', 'sixteen letters!', uuid])(
+  'the readable text %j is never mistaken for a binary number',
+  (text) => {
+    expect(showBytes(Buffer.from(text))).toEqual({ text });
+  },
+);
 
 test.each<[ByteFormat, string, object]>([
   ['integer', '63616b65', { text: '1667328869' }],
@@ -59,10 +56,10 @@ test.each([
   expect(showHeader(name, bytesOf(hex))).toEqual({ text });
 });
 
-test('no format shows a control character other than a tab or a line break', () => {
+test('no format shows a control character other than a tab or a line break', async () => {
   const formats = fc.constantFrom(...(Object.keys(byteFormats) as ByteFormat[]));
   const texts = fc.array(fc.integer({ min: 0, max: 0xa0 }), { maxLength: 40, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(texts, formats, (codes, format) => {
       expect(showBytes(Buffer.from(String.fromCharCode(...codes)), format).text).not.toMatch(/[^\P{Cc}\t\n\r]/u);
     }),

@@ -23,15 +23,9 @@ test.each([
   expect(parseTime(text)).toBe(BigInt(expected));
 });
 
-test.each([
-  '',
-  '20261125',
-  '25.11.2026',
-  '11/25/2026',
-  '2026-02-30 08:30',
-  '2026-11-25 08:30 CET',
-  '2026-11-25 8:30 PM',
-  '1.5',
-])('"%s" is not a time', (text) => {
-  expect(parseTime(text)).toBeUndefined();
-});
+test.each(['', '20261125', '25.11.2026', '11/25/2026', '2026-02-30 08:30', '2026-11-25 08:30 CET', '2026-11-25 8:30 PM', '1.5'])(
+  '"%s" is not a time',
+  (text) => {
+    expect(parseTime(text)).toBeUndefined();
+  },
+);

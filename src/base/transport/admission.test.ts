@@ -63,7 +63,7 @@ test('a crowd of slow clients loses no connection: further clients wait, and all
   const { startLogins, complete, requests, clock, memory } = await startWithLogins();
   const peers = await startLogins(100);
 
-  for (let done = 0; done < 100; ) {
+  for (let done = 0; done < 100;) {
     await clock.advance(4_000);
     for (const request of requests.slice(done)) await complete(request).then(() => done++);
   }

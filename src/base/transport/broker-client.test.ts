@@ -36,18 +36,17 @@ test.each([
   { theirs: [0, 99], maxVersion: undefined, sends: 4, because: 'this is the highest version of the client' },
   { theirs: [0, 3], maxVersion: undefined, sends: 3, because: 'this is the highest version of the broker' },
   { theirs: [0, 4], maxVersion: 1, sends: 1, because: 'the caller has set maxVersion' },
-])('for broker versions $theirs and maxVersion $maxVersion, the client sends version $sends: $because', async ({
-  theirs,
-  maxVersion,
-  sends,
-}) => {
-  const { client, network } = createClient();
+])(
+  'for broker versions $theirs and maxVersion $maxVersion, the client sends version $sends: $because',
+  async ({ theirs, maxVersion, sends }) => {
+    const { client, network } = createClient();
 
-  void client.send(brokerAddress, heartbeat, heartbeatRequest, maxVersion === undefined ? {} : { maxVersion }).catch(() => {});
-  const peer = await acceptAndNegotiate(network, [{ apiKey: 12, minVersion: theirs[0]!, maxVersion: theirs[1]! }]);
+    void client.send(brokerAddress, heartbeat, heartbeatRequest, maxVersion === undefined ? {} : { maxVersion }).catch(() => {});
+    const peer = await acceptAndNegotiate(network, [{ apiKey: 12, minVersion: theirs[0]!, maxVersion: theirs[1]! }]);
 
-  expect((await peer.next()).apiVersion).toBe(sends);
-});
+    expect((await peer.next()).apiVersion).toBe(sends);
+  },
+);
 
 test.each([
   { versions: [], says: 'broker-1:9092 does not support Heartbeat' },
@@ -177,22 +176,22 @@ test('if several connections to a broker fail at the same time, the reconnect ba
 test.each([
   { choices: [{}, undefined], expected: ['TLS', 'plaintext', 'TLS'] },
   { choices: [{}], expected: ['TLS', 'TLS', 'TLS'] },
-])('with the TLS choices $choices, the client retries failed connection attempts with the TLS settings $expected', async ({
-  choices,
-  expected,
-}) => {
-  const { client, network, clock } = createClient({ tlsChoices: () => choices });
-  const connect = vi.spyOn(network, 'connect') as unknown as Mock<Network['connect']>;
+])(
+  'with the TLS choices $choices, the client retries failed connection attempts with the TLS settings $expected',
+  async ({ choices, expected }) => {
+    const { client, network, clock } = createClient({ tlsChoices: () => choices });
+    const connect = vi.spyOn(network, 'connect') as unknown as Mock<Network['connect']>;
 
-  for (const _ of expected) {
-    const response = client.send(brokerAddress, heartbeat, heartbeatRequest);
-    network.outgoing.at(-1)!.close();
-    await expect(response).rejects.toThrow();
-    clock.advance(2_000);
-  }
+    for (const _ of expected) {
+      const response = client.send(brokerAddress, heartbeat, heartbeatRequest);
+      network.outgoing.at(-1)!.close();
+      await expect(response).rejects.toThrow();
+      clock.advance(2_000);
+    }
 
-  expect(connect.mock.calls.map(([, options]) => (options?.tls === undefined ? 'plaintext' : 'TLS'))).toEqual(expected);
-});
+    expect(connect.mock.calls.map(([, options]) => (options?.tls === undefined ? 'plaintext' : 'TLS'))).toEqual(expected);
+  },
+);
 
 test('the reconnect backoff has a jitter of 20%', async () => {
   const { client, network, clock } = createClient({ random: { fraction: () => 0 } as never });

@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { FrameError, FrameSplitter } from './frame-splitter.ts';
 
-test('the frames do not depend on how the byte stream is split into chunks', () => {
+test('the frames do not depend on how the byte stream is split into chunks', async () => {
   const bodies = fc.array(fc.uint8Array({ minLength: 8, maxLength: 300 }), { minLength: 1, maxLength: 20 });
   const cuts = fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(bodies, cuts, fc.boolean(), (expected, fractions, takeLate) => {
       const stream = Buffer.concat(expected.map(withLengthPrefix));
       const positions = [0, ...fractions.map((fraction) => Math.round(fraction * stream.length)).sort((a, b) => a - b), stream.length];

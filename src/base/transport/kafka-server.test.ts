@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { detectProtocol } from './sniff.ts';
 import { type FakeConnection, settlePromises } from './testing.ts';
@@ -472,23 +472,19 @@ test('random bytes on one connection do not affect other connections', async () 
   const length = fc.oneof(fc.integer({ min: -3, max: 40 }), fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 })).map(lengthPrefix);
   const bytes = fc.uint8Array({ maxLength: 40 }).map((each) => Buffer.from(each));
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(fc.oneof(length, bytes, fc.constant(requestFrame(1))), { maxLength: 12 }),
-      fc.boolean(),
-      async (chunks, ends) => {
-        const hostile = network.accept();
-        for (const chunk of chunks) hostile.receive(chunk);
-        if (ends) hostile.receiveEnd();
-        const good = network.accept();
-        good.receive(requestFrame(1));
+    fc.property(fc.array(fc.oneof(length, bytes, fc.constant(requestFrame(1))), { maxLength: 12 }), fc.boolean(), async (chunks, ends) => {
+      const hostile = network.accept();
+      for (const chunk of chunks) hostile.receive(chunk);
+      if (ends) hostile.receiveEnd();
+      const good = network.accept();
+      good.receive(requestFrame(1));
 
-        expect(String(good.written)).toBe('fine');
-        expect(good.isClosed).toBe(false);
-        if (ends) expect(hostile.isClosed).toBe(true);
-        good.close();
-        hostile.close();
-      },
-    ),
+      expect(String(good.written)).toBe('fine');
+      expect(good.isClosed).toBe(false);
+      if (ends) expect(hostile.isClosed).toBe(true);
+      good.close();
+      hostile.close();
+    }),
     { numRuns: 500 },
   );
 });

@@ -52,18 +52,18 @@ test('a canceled reservation uses no memory, even if it was granted already', as
   expect(account.waitingCount).toBe(0);
 });
 
-test.each([
-  1 * MiB,
-  100 * MiB,
-])('a user can reserve memory for a request of %i bytes, no matter how much another user holds or waits for', (bytes) => {
-  const account = new MemoryAccount(12 * MiB);
-  const [greedy, other] = [account.shareOf('greedy'), account.shareOf('other')];
-  for (let count = 0; count < 100; count++) greedy.reserve(count % 2 === 0 ? MiB : 4 * MiB, () => {});
-  greedy.add(100 * MiB);
+test.each([1 * MiB, 100 * MiB])(
+  'a user can reserve memory for a request of %i bytes, no matter how much another user holds or waits for',
+  (bytes) => {
+    const account = new MemoryAccount(12 * MiB);
+    const [greedy, other] = [account.shareOf('greedy'), account.shareOf('other')];
+    for (let count = 0; count < 100; count++) greedy.reserve(count % 2 === 0 ? MiB : 4 * MiB, () => {});
+    greedy.add(100 * MiB);
 
-  expect([other.isFull, other.waitingCount]).toEqual([false, 0]);
-  expect(other.reserve(other.chargeFor(bytes), never)).toBeUndefined();
-});
+    expect([other.isFull, other.waitingCount]).toEqual([false, 0]);
+    expect(other.reserve(other.chargeFor(bytes), never)).toBeUndefined();
+  },
+);
 
 test("the total memory of all users stays within the account's limit, and released memory is granted round-robin", async () => {
   const account = new MemoryAccount(12 * MiB);

@@ -90,18 +90,18 @@ test('a connection that was verified for one broker is not used for another (M8)
 test.each([
   { id: 'anyone', connections: 2 },
   { id: 2, connections: 1 },
-] as const)('requests to $id use $connections connections in 6 s, so that an unverified address is looked up again', async ({
-  id,
-  connections,
-}) => {
-  const { world, send, received } = await start(accepted);
+] as const)(
+  'requests to $id use $connections connections in 6 s, so that an unverified address is looked up again',
+  async ({ id, connections }) => {
+    const { world, send, received } = await start(accepted);
 
-  await send(id);
-  await world.run({ forMs: 6000 });
-  await send(id);
+    await send(id);
+    await world.run({ forMs: 6000 });
+    await send(id);
 
-  expect(received.filter((entry) => entry !== 'request')).toHaveLength(connections);
-});
+    expect(received.filter((entry) => entry !== 'request')).toHaveLength(connections);
+  },
+);
 
 test('the time of a DNS lookup does not count towards the connection timeout (L7)', async () => {
   const { world, send } = await start(accepted);

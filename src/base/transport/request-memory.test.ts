@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MemoryBudget } from './memory-budget.ts';
 import { settlePromises } from './testing.ts';
@@ -27,18 +27,17 @@ async function start() {
   return { ...server, memory, connect };
 }
 
-test.each([
-  100 * KiB,
-  MiB,
-  100 * MiB,
-])('1,000 clients that send only a length prefix of %i bytes do not delay a large request', async (announced) => {
-  const { connect, requests } = await start();
-  for (let count = 0; count < 1000; count++) await connect(announced, 100).send();
+test.each([100 * KiB, MiB, 100 * MiB])(
+  '1,000 clients that send only a length prefix of %i bytes do not delay a large request',
+  async (announced) => {
+    const { connect, requests } = await start();
+    for (let count = 0; count < 1000; count++) await connect(announced, 100).send();
 
-  await connect(20 * MiB).send();
+    await connect(20 * MiB).send();
 
-  expect(requests).toHaveLength(1);
-});
+    expect(requests).toHaveLength(1);
+  },
+);
 
 test('clients that stall in the middle of huge requests do not delay a request of the default size', async () => {
   const { connect, requests } = await start();
@@ -91,7 +90,7 @@ test('a small request is served while large ones wait for memory', async () => {
 
 test('requests of any sizes that arrive together all complete within the budget, and release their memory', async () => {
   const sizes = fc.array(fc.integer({ min: 65 * KiB, max: 5 * MiB }), { minLength: 1, maxLength: 12 });
-  const property = fc.asyncProperty(sizes, async (frameSizes) => {
+  const property = fc.property(sizes, async (frameSizes) => {
     const { connect, requests, memory } = await start();
     const clients = frameSizes.map((bytes) => connect(bytes));
 

@@ -9,24 +9,25 @@ import { type ClientConnection, KafkaServer } from './index.ts';
 const seeds = Array.from({ length: 30 }, (_, seed) => seed);
 const serverAddress = { host: 'broker', port: 9092 };
 
-test.each(
-  seeds,
-)('seed %i: despite network faults and restarts, every request gets its own response or an error, and runs at most once', async (seed) => {
-  const { responses, handled, outcomes } = await runRequests(seed, { isCalm: false });
+test.each(seeds)(
+  'seed %i: despite network faults and restarts, every request gets its own response or an error, and runs at most once',
+  async (seed) => {
+    const { responses, handled, outcomes } = await runRequests(seed, { isCalm: false });
 
-  expect(outcomes.succeeded + outcomes.notSent + outcomes.unknown).toBe(300);
-  expect(outcomes.succeeded).toBeGreaterThan(0);
-  for (const [id, response] of responses) expect(response).toBe(id);
-  const ids = handled.map(({ id }) => id);
-  expect(new Set(ids).size).toBe(ids.length);
-  for (const id of responses.keys()) expect(ids).toContain(id);
-  for (const id of outcomes.notSentIds) expect(ids).not.toContain(id);
-  // Requests on a broken connection may arrive after requests on the next connection. The order is guaranteed only within a connection.
-  for (const port of new Set(handled.map(({ callerPort }) => callerPort))) {
-    const onOne = handled.filter(({ callerPort }) => callerPort === port).map(({ id }) => id);
-    expect(onOne).toEqual(onOne.toSorted((left, right) => left - right));
-  }
-});
+    expect(outcomes.succeeded + outcomes.notSent + outcomes.unknown).toBe(300);
+    expect(outcomes.succeeded).toBeGreaterThan(0);
+    for (const [id, response] of responses) expect(response).toBe(id);
+    const ids = handled.map(({ id }) => id);
+    expect(new Set(ids).size).toBe(ids.length);
+    for (const id of responses.keys()) expect(ids).toContain(id);
+    for (const id of outcomes.notSentIds) expect(ids).not.toContain(id);
+    // Requests on a broken connection may arrive after requests on the next connection. The order is guaranteed only within a connection.
+    for (const port of new Set(handled.map(({ callerPort }) => callerPort))) {
+      const onOne = handled.filter(({ callerPort }) => callerPort === port).map(({ id }) => id);
+      expect(onOne).toEqual(onOne.toSorted((left, right) => left - right));
+    }
+  },
+);
 
 test('without network faults, every request gets a response', async () => {
   expect((await runRequests(1, { isCalm: true })).outcomes).toMatchObject({ succeeded: 300, notSent: 0, unknown: 0 });

@@ -127,25 +127,23 @@ test.each([
   { clientAuth: 'requested', client: 'other CA', accepted: false, log: "the client's certificate is not valid" },
   { clientAuth: 'optional', client: 'other CA', accepted: true, log: undefined },
   { clientAuth: 'none', client: 'other CA', accepted: true, log: undefined },
-] as const)('ssl.client.auth $clientAuth with the certificate $client: accepted $accepted', async ({
-  clientAuth,
-  client,
-  accepted,
-  log,
-}) => {
-  const { port, lines, seen } = await startServer({ clientAuth });
-  const issuer = client === 'other CA' ? await TestAuthority.create('CN=Other CA') : authority;
-  const certificate = client === 'none' ? {} : await issuer.issue(`CN=${client}`);
+] as const)(
+  'ssl.client.auth $clientAuth with the certificate $client: accepted $accepted',
+  async ({ clientAuth, client, accepted, log }) => {
+    const { port, lines, seen } = await startServer({ clientAuth });
+    const issuer = client === 'other CA' ? await TestAuthority.create('CN=Other CA') : authority;
+    const certificate = client === 'none' ? {} : await issuer.issue(`CN=${client}`);
 
-  const outcome = await exchange(port, certificate).then(
-    () => true,
-    () => false,
-  );
+    const outcome = await exchange(port, certificate).then(
+      () => true,
+      () => false,
+    );
 
-  expect(outcome).toBe(accepted);
-  if (accepted) expect(seen[0]!.peerCertificate).toBeUndefined();
-  if (log !== undefined) await expect.poll(() => lines.join('\n')).toContain(log);
-});
+    expect(outcome).toBe(accepted);
+    if (accepted) expect(seen[0]!.peerCertificate).toBeUndefined();
+    if (log !== undefined) await expect.poll(() => lines.join('\n')).toContain(log);
+  },
+);
 
 test('a client rejects a certificate of an unknown authority', async () => {
   const { port } = await startServer();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { DurationHistogram, durationQuantile } from './duration-histogram.ts';
 
@@ -19,8 +19,8 @@ describe('DurationHistogram', () => {
     expect(() => new DurationHistogram().countUpTo(3)).toThrow('no bucket with the upper bound 3 ms');
   });
 
-  test('an estimated quantile differs from the exact quantile by less than 30%', () => {
-    fc.assert(
+  test('an estimated quantile differs from the exact quantile by less than 30%', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.double({ min: 0.02, max: 70_000, noNaN: true }), { minLength: 1, maxLength: 50 }),
         fc.constantFrom(0.5, 0.95, 1),

@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { IdMap, IdSet, idKey } from './id-map.ts';
 
 const long = (index: number) => String(index).padStart(20_000, 'x');
 
-test('IdMap and IdSet behave like Map and Set, for short ids, long ids, and ids that equal the hashed key of a long id', () => {
+test('IdMap and IdSet behave like Map and Set, for short ids, long ids, and ids that equal the hashed key of a long id', async () => {
   const id = fc.constantFrom('', 'a', long(1), long(2), idKey(long(1)));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(id, fc.option(fc.nat())), { maxLength: 12 }), id, (changes, wanted) => {
       const [ids, native, set] = [new IdMap<string, number>(), new Map<string, number>(), new IdSet<string>()];
       for (const [key, value] of changes) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encodeRecord, initialMetadataVersion } from '#metadata';
 import { configRecord, createUuid, topicRecords } from '#metadata/testing.ts';
@@ -118,7 +118,7 @@ const histories = fc
 
 test('a broker serves requests and restarts even if the metadata log contains extreme values', async () => {
   await fc.assert(
-    fc.asyncProperty(histories, async (history) => {
+    fc.property(histories, async (history) => {
       const world = new SimulatedWorld({ seed: 1 });
       const failures: unknown[] = [];
       const start = async (): Promise<Broker> => {

@@ -262,19 +262,19 @@ describe('Heartbeats of an unfenced broker', () => {
     expect(world.lifecycle.isRunning).toBe(true);
   });
 
-  test.each([
-    'STALE_BROKER_EPOCH',
-    'BROKER_ID_NOT_REGISTERED',
-  ])('a broker registers again after a heartbeat response with %s', async (errorCode) => {
-    const world = await LifecycleTest.running();
-    const good = world.beat;
-    world.beat = (beat) =>
-      beat.brokerEpoch === 101n ? { errorCode, isCaughtUp: false, isFenced: true, shouldShutDown: false } : good(beat);
+  test.each(['STALE_BROKER_EPOCH', 'BROKER_ID_NOT_REGISTERED'])(
+    'a broker registers again after a heartbeat response with %s',
+    async (errorCode) => {
+      const world = await LifecycleTest.running();
+      const good = world.beat;
+      world.beat = (beat) =>
+        beat.brokerEpoch === 101n ? { errorCode, isCaughtUp: false, isFenced: true, shouldShutDown: false } : good(beat);
 
-    await world.pass(heartbeatIntervalMs + 100);
+      await world.pass(heartbeatIntervalMs + 100);
 
-    expect([world.registrations.length, world.lifecycle.brokerEpoch, world.lifecycle.isRunning]).toEqual([2, 102n, true]);
-  });
+      expect([world.registrations.length, world.lifecycle.brokerEpoch, world.lifecycle.isRunning]).toEqual([2, 102n, true]);
+    },
+  );
 
   test('a broker backs off between registrations if every heartbeat fails with STALE_BROKER_EPOCH', async () => {
     const world = await LifecycleTest.running();

@@ -92,7 +92,7 @@ export class Bucket {
   async *listSequences(folder: 'entries' | 'catalogs', { below, limit }: { below?: number; limit?: number } = {}): AsyncIterable<number> {
     let after = below === undefined ? undefined : numberedName(folder, below);
     let left = limit ?? Number.POSITIVE_INFINITY;
-    for (let isFull = true; isFull; ) {
+    for (let isFull = true; isFull;) {
       const requested = left + spareNames;
       const options = { ...(after !== undefined && { after }), ...(limit !== undefined && { limit: requested }) };
       let listed = 0;
@@ -213,7 +213,7 @@ export class Bucket {
     for await (const sequence of this.listSequences('entries', { below: head + 1, limit: head - catalog.sequence }))
       if (sequence > catalog.sequence) stored.push(sequence);
     let expected = catalog.sequence + 1;
-    for (stored.reverse(); stored.length > 0; ) {
+    for (stored.reverse(); stored.length > 0;) {
       const sequences = stored.splice(0, parallelReads);
       const entries = await scheduler.map(sequences, (sequence) => this.readEntry(sequence).catch(returnDamage));
       for (const [index, entry] of entries.entries()) {

@@ -73,20 +73,21 @@ test.each([
   { cluster: 'running', skewMs: -3_600_000, isComplete: false },
   { cluster: 'killed', skewMs: 3_600_000, isComplete: true },
   { cluster: 'killed', skewMs: -3_600_000, isComplete: true },
-])('copying a backup detects that the source cluster is $cluster, even if the local clock is off by $skewMs ms (B15)', async ({
-  cluster,
-  skewMs,
-  isComplete,
-}) => {
-  const backup = new TestBackup();
-  await backup.write('ab');
-  if (cluster === 'killed') backup.uploader.close();
-  const { platform } = backup.world.node('operator');
-  vi.spyOn(platform.clock, 'now').mockReturnValue(platform.clock.now() + skewMs);
-  const source = await backup.world.finish(RestoreSource.open(new Bucket({ store: backup.bucket.store }, platform), { takesLease: false }));
+])(
+  'copying a backup detects that the source cluster is $cluster, even if the local clock is off by $skewMs ms (B15)',
+  async ({ cluster, skewMs, isComplete }) => {
+    const backup = new TestBackup();
+    await backup.write('ab');
+    if (cluster === 'killed') backup.uploader.close();
+    const { platform } = backup.world.node('operator');
+    vi.spyOn(platform.clock, 'now').mockReturnValue(platform.clock.now() + skewMs);
+    const source = await backup.world.finish(
+      RestoreSource.open(new Bucket({ store: backup.bucket.store }, platform), { takesLease: false }),
+    );
 
-  expect(await backup.world.finish(copyBackup(source, copier(backup, newKey).target))).toBe(isComplete);
-});
+    expect(await backup.world.finish(copyBackup(source, copier(backup, newKey).target))).toBe(isComplete);
+  },
+);
 
 test("sweeps, copies and verification ignore a successor's takeover request in the bucket", async () => {
   const backup = new TestBackup({ sweepIntervalMs: 500 });

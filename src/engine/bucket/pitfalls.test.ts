@@ -83,39 +83,41 @@ test.each(damages)('litestream#224, #535, #805: the latest restore point is read
   expect(await backup.read()).toBe('abc');
 });
 
-test.each(
-  damages,
-)('a %s pack is reported and never returned, the last good point is offered, and the uploader repairs the pack', async (how) => {
-  const backup = new TestBackup({ mergedExtents: 6, mergeIntervalMs: 1000, sweepIntervalMs: 1000 });
-  await backup.write('abcd');
-  const name = backup.damage(backup.list('packs')[2]!, how);
-  const source = await backup.open();
+test.each(damages)(
+  'a %s pack is reported and never returned, the last good point is offered, and the uploader repairs the pack',
+  async (how) => {
+    const backup = new TestBackup({ mergedExtents: 6, mergeIntervalMs: 1000, sweepIntervalMs: 1000 });
+    await backup.write('abcd');
+    const name = backup.damage(backup.list('packs')[2]!, how);
+    const source = await backup.open();
 
-  const error = await backup.read(await source.findPoint()).catch((thrown: unknown) => thrown);
+    const error = await backup.read(await source.findPoint()).catch((thrown: unknown) => thrown);
 
-  expect(error).toBeInstanceOf(DamagedPointError);
-  expect(String(error)).toContain(`orders-0 from offset 2 on: memory:/${name} is ${how}`);
-  expect(await backup.read(await backup.world.finish(source.findPointBefore(error as DamagedPointError)))).toBe('ab');
-  await backup.write('efghi');
-  expect(await backup.read()).toBe('abcdefghi');
-});
+    expect(error).toBeInstanceOf(DamagedPointError);
+    expect(String(error)).toContain(`orders-0 from offset 2 on: memory:/${name} is ${how}`);
+    expect(await backup.read(await backup.world.finish(source.findPointBefore(error as DamagedPointError)))).toBe('ab');
+    await backup.write('efghi');
+    expect(await backup.read()).toBe('abcdefghi');
+  },
+);
 
-test.each(
-  damages,
-)('a %s entry is reported, the last intact restore point is offered, and the next uploader repairs the backup', async (how) => {
-  const backup = new TestBackup();
-  await backup.write('abcd');
-  const name = backup.damage(3, how);
-  const source = await backup.open();
+test.each(damages)(
+  'a %s entry is reported, the last intact restore point is offered, and the next uploader repairs the backup',
+  async (how) => {
+    const backup = new TestBackup();
+    await backup.write('abcd');
+    const name = backup.damage(3, how);
+    const source = await backup.open();
 
-  const error = await backup.read(await source.findPoint()).catch((thrown: unknown) => thrown);
+    const error = await backup.read(await source.findPoint()).catch((thrown: unknown) => thrown);
 
-  expect(String(error)).toContain(`${name} is ${how}`);
-  expect(await backup.read(await backup.world.finish(source.findPointBefore(error as DamagedPointError)))).toBe('ab');
-  backup.restart();
-  await backup.runForMs(1000);
-  expect(await backup.read()).toBe('abcd');
-});
+    expect(String(error)).toContain(`${name} is ${how}`);
+    expect(await backup.read(await backup.world.finish(source.findPointBefore(error as DamagedPointError)))).toBe('ab');
+    backup.restart();
+    await backup.runForMs(1000);
+    expect(await backup.read()).toBe('abcd');
+  },
+);
 
 test.each(['entries', 'catalogs'])('a running uploader notices that one of its %s is missing, and writes a new catalog', async (folder) => {
   const backup = new TestBackup({ sweepIntervalMs: 1000 });
@@ -149,20 +151,21 @@ test('the log ids and offsets of a damaged entry are not reused, so later restor
   expect([await backup.read(), await backup.read({}, 'second')]).toEqual(['ab', '2']);
 });
 
-test.each(
-  damages,
-)('if the newest catalog is %s, the previous catalog is used, and deletions resume after the damaged catalog has expired', async (how) => {
-  const backup = new TestBackup({ ...busy, retentionMs: 2000 });
-  await backup.write('abcdefghij');
-  const name = backup.damage(backup.list('catalogs')[0]!, how);
+test.each(damages)(
+  'if the newest catalog is %s, the previous catalog is used, and deletions resume after the damaged catalog has expired',
+  async (how) => {
+    const backup = new TestBackup({ ...busy, retentionMs: 2000 });
+    await backup.write('abcdefghij');
+    const name = backup.damage(backup.list('catalogs')[0]!, how);
 
-  expect(await backup.read()).toBe('abcdefghij');
-  backup.restart();
-  await backup.write('klmnopqrstuv');
+    expect(await backup.read()).toBe('abcdefghij');
+    backup.restart();
+    await backup.write('klmnopqrstuv');
 
-  expect(backup.objects.has(name)).toBe(false);
-  expect(backup.uploader.status.damage).toEqual([]);
-});
+    expect(backup.objects.has(name)).toBe(false);
+    expect(backup.uploader.status.damage).toEqual([]);
+  },
+);
 
 test('10 and 1,000 active partitions need equally many PUT requests, and an idle cluster needs one PUT per idle interval', async () => {
   const countPuts = async (partitions: number) => {
@@ -186,22 +189,23 @@ test('10 and 1,000 active partitions need equally many PUT requests, and an idle
 test.each([
   { direction: 'ahead', byMs: yearMs },
   { direction: 'back', byMs: -yearMs },
-])('if the clock jumps $direction by a year, no restore point expires, and expiry resumes after the clock is corrected', async ({
-  byMs,
-}) => {
-  const backup = new TestBackup({ ...busy, retentionMs: 20_000 });
-  await backup.write('ab');
+])(
+  'if the clock jumps $direction by a year, no restore point expires, and expiry resumes after the clock is corrected',
+  async ({ byMs }) => {
+    const backup = new TestBackup({ ...busy, retentionMs: 20_000 });
+    await backup.write('ab');
 
-  backup.host.jumpClock(byMs);
-  await backup.write('cd');
-  backup.host.jumpClock(-byMs);
-  await backup.write('ef');
-  const { sequence } = await backup.findPoint();
+    backup.host.jumpClock(byMs);
+    await backup.write('cd');
+    backup.host.jumpClock(-byMs);
+    await backup.write('ef');
+    const { sequence } = await backup.findPoint();
 
-  expect([await backup.read({ sequence: 1 }), await backup.read()]).toEqual(['a', 'abcdef']);
-  await backup.runForMs(45_000);
-  await expect(backup.findPoint({ sequence })).rejects.toThrow('no such restore point');
-});
+    expect([await backup.read({ sequence: 1 }), await backup.read()]).toEqual(['a', 'abcdef']);
+    await backup.runForMs(45_000);
+    await expect(backup.findPoint({ sequence })).rejects.toThrow('no such restore point');
+  },
+);
 
 test('a clock that jumps ahead does not end the lease of a restore', async () => {
   const backup = new TestBackup(busy);

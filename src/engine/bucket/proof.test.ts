@@ -11,26 +11,26 @@ describe('an entry that the store denies', () => {
     { sequence: 3, isUnlisted: false },
     { sequence: 3, isUnlisted: true },
     { sequence: 4, isUnlisted: false },
-  ])('does not lose its tiered records to new catalogs or restarts before it becomes readable again (%o)', async ({
-    sequence,
-    isUnlisted,
-  }) => {
-    const backup = new TestBackup({ ...busy, mergedExtents: 24 });
-    await backup.write('abcd');
-    backup.cluster.tier(4n);
-    backup.server.denied.set(numberedName('entries', sequence), { isUnlisted });
+  ])(
+    'does not lose its tiered records to new catalogs or restarts before it becomes readable again (%o)',
+    async ({ sequence, isUnlisted }) => {
+      const backup = new TestBackup({ ...busy, mergedExtents: 24 });
+      await backup.write('abcd');
+      backup.cluster.tier(4n);
+      backup.server.denied.set(numberedName('entries', sequence), { isUnlisted });
 
-    for (const values of ['efghij', 'klmnop']) {
-      backup.restart();
-      await backup.runForMs(30_000);
-      await backup.write(values);
-    }
-    expect(backup.uploader.status.problem).toContain('tiered records');
-    backup.server.denied.clear();
-    await backup.runForMs(20_000);
+      for (const values of ['efghij', 'klmnop']) {
+        backup.restart();
+        await backup.runForMs(30_000);
+        await backup.write(values);
+      }
+      expect(backup.uploader.status.problem).toContain('tiered records');
+      backup.server.denied.clear();
+      await backup.runForMs(20_000);
 
-    expect([await backup.read(), backup.uploader.status.damage]).toEqual(['abcdefghijklmnop', []]);
-  });
+      expect([await backup.read(), backup.uploader.status.damage]).toEqual(['abcdefghijklmnop', []]);
+    },
+  );
 
   test('pauses the backup when it is the newest entry, because its writer may be a successor', async () => {
     const backup = new TestBackup();

@@ -202,7 +202,7 @@ export class RestoreSource {
   }
 
   async #readPointAtOrBefore(sequence: number, lowest: number, acceptsIncomplete: boolean): Promise<Entry | undefined> {
-    for (let next = sequence; next >= lowest; ) {
+    for (let next = sequence; next >= lowest;) {
       const entry = await this.bucket.readEntry(next).catch(returnDamage);
       if (entry instanceof DamagedBackupError) {
         if (!this.skipped.includes(entry.message)) this.skipped.push(entry.message);
@@ -311,7 +311,7 @@ export class RestorePoint {
     const source = this.#source;
     const read = (from: bigint) => awaitLater(source.readFrom(this.sequence, logId, from, endOffset));
     const ahead = new Map<bigint, ReturnType<typeof read>>();
-    for (let offset = startOffset; offset < endOffset; ) {
+    for (let offset = startOffset; offset < endOffset;) {
       const log = source.catalog.log(logId);
       for (let from: bigint | undefined = offset, count = 0; from !== undefined && from < endOffset && count < readsAhead; count++) {
         if (!ahead.has(from)) ahead.set(from, read(from));

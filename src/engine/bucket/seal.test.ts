@@ -13,25 +13,27 @@ const modes = [
   { mode: 'encrypted', key },
 ];
 
-test.each(modes)('a $mode block decodes to its original content, and stores the content as plaintext only if there is no key', ({
-  key,
-}) => {
-  expect(sealOf(key).open(blockOf(key), place)).toEqual(content);
-  expect(blockOf(key).includes(content)).toBe(key === undefined);
-});
+test.each(modes)(
+  'a $mode block decodes to its original content, and stores the content as plaintext only if there is no key',
+  ({ key }) => {
+    expect(sealOf(key).open(blockOf(key), place)).toEqual(content);
+    expect(blockOf(key).includes(content)).toBe(key === undefined);
+  },
+);
 
-test.each(modes)('a $mode block counts as damaged if any byte changes, if it is truncated, or if it moves to another position or object', ({
-  key,
-}) => {
-  const [seal, block] = [sealOf(key), blockOf(key)];
+test.each(modes)(
+  'a $mode block counts as damaged if any byte changes, if it is truncated, or if it moves to another position or object',
+  ({ key }) => {
+    const [seal, block] = [sealOf(key), blockOf(key)];
 
-  for (let at = 0; at < block.length; at++) {
-    expect(seal.open(Buffer.from(block.with(at, block[at]! ^ 4)), place)).toBeUndefined();
-    expect(seal.open(block.subarray(0, at), place)).toBeUndefined();
-  }
-  expect(seal.open(block, { ...place, position: 41 })).toBeUndefined();
-  expect(seal.open(block, { ...place, object: 'packs/2-ab' })).toBeUndefined();
-});
+    for (let at = 0; at < block.length; at++) {
+      expect(seal.open(Buffer.from(block.with(at, block[at]! ^ 4)), place)).toBeUndefined();
+      expect(seal.open(block.subarray(0, at), place)).toBeUndefined();
+    }
+    expect(seal.open(block, { ...place, position: 41 })).toBeUndefined();
+    expect(seal.open(block, { ...place, object: 'packs/2-ab' })).toBeUndefined();
+  },
+);
 
 test('an attacker who corrects the checksum can neither change nor move an encrypted block', () => {
   const forge = (block: Buffer, to: typeof place) => {

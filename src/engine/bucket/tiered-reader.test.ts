@@ -65,7 +65,7 @@ async function setUp(extents: readonly ExtentInput[], { valueBytes = 1, cacheByt
   /** Reads one batch at a time, and returns the offsets. */
   const consume = async (from: number, to = Number(range.endOffset), within = range) => {
     const offsets: number[] = [];
-    for (let fetchOffset = BigInt(from); fetchOffset < to; ) {
+    for (let fetchOffset = BigInt(from); fetchOffset < to;) {
       const found = reader.read(within, { fetchOffset, maxBytes: 1, atLeastOne: true, isolationLevel: 'read_uncommitted' });
       if (found === undefined) break;
       if (found instanceof Promise) await found;

@@ -76,7 +76,7 @@ export class TieredReader {
    */
   read(range: Range, request: ReadRequest): TieredBatches | Promise<void> | undefined {
     const log = this.#findLog(range);
-    for (let offset = request.fetchOffset; offset < range.endOffset; ) {
+    for (let offset = request.fetchOffset; offset < range.endOffset;) {
       const chunk = log && this.#cache.get(log.id, offset);
       if (log === undefined || chunk === undefined || chunk instanceof Promise) return this.#loadInBackground(range, offset);
       const found = selectBatches(chunk, range, { ...request, fetchOffset: offset });

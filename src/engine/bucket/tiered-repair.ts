@@ -35,7 +35,7 @@ async function fetchExtent(log: StoredLog, extent: Extent, { leaderId }: CutPart
   const { topicId, partition } = log;
   const epochs = new EpochCache(log.epochs);
   const parts: Buffer[] = [];
-  for (let fetchOffset = extent.baseOffset; fetchOffset < extent.endOffset; ) {
+  for (let fetchOffset = extent.baseOffset; fetchOffset < extent.endOffset;) {
     const [fetched] = await source.fetch(leaderId, [{ topicId, partition, fetchOffset, lastFetchedEpoch: -1 }], extent.bytes);
     if (fetched?.errorCode !== 'NONE' || fetched.records.length === 0) return undefined;
     const records = batchesBelow(fetched.records, extent.endOffset);

@@ -95,30 +95,30 @@ describe('restore points', () => {
     { layout: 'an extent per batch', limits: { extentBytes: 1 } },
     { layout: 'merged extents', limits: { ...busy, mergedExtents: 2 } },
   ])('with $layout', ({ limits }) => {
-    test.each([
-      'COMMIT',
-      'ABORT',
-    ] as const)('a transaction is open again after an unclean election truncates its %s marker', async (type) => {
-      const backup = new TestBackup(limits);
-      const { cluster } = backup;
-      const ended = { producerId: 6n, producerEpoch: 0 };
-      const reopened = { producerId: 7n, producerEpoch: 3 };
-      for (const producer of [ended, reopened])
-        cluster.append({ records: [{ value: 'a' }], ...producer, baseSequence: 0, isTransactional: true });
-      if ('mergedExtents' in limits) await backup.runForMs(1000);
-      cluster.endTransaction('COMMIT', ended);
-      cluster.endTransaction(type, reopened);
-      await backup.runForMs(5000);
+    test.each(['COMMIT', 'ABORT'] as const)(
+      'a transaction is open again after an unclean election truncates its %s marker',
+      async (type) => {
+        const backup = new TestBackup(limits);
+        const { cluster } = backup;
+        const ended = { producerId: 6n, producerEpoch: 0 };
+        const reopened = { producerId: 7n, producerEpoch: 3 };
+        for (const producer of [ended, reopened])
+          cluster.append({ records: [{ value: 'a' }], ...producer, baseSequence: 0, isTransactional: true });
+        if ('mergedExtents' in limits) await backup.runForMs(1000);
+        cluster.endTransaction('COMMIT', ended);
+        cluster.endTransaction(type, reopened);
+        await backup.runForMs(5000);
 
-      cluster.electUncleanly(3n);
-      await backup.runForMs(2000);
-      expect(cluster.uploaded).toMatchObject([{ endOffset: 3n, stableOffset: 1n }]);
-      cluster.endTransaction('ABORT', reopened);
-      await backup.runForMs(2000);
+        cluster.electUncleanly(3n);
+        await backup.runForMs(2000);
+        expect(cluster.uploaded).toMatchObject([{ endOffset: 3n, stableOffset: 1n }]);
+        cluster.endTransaction('ABORT', reopened);
+        await backup.runForMs(2000);
 
-      const log = (await backup.open()).catalog.openLogs().find(({ topic }) => topic === 'orders')!;
-      expect(log.extents.flatMap((extent) => extent.abortedTransactions)).toEqual([{ producerId: 7n, firstOffset: 1n, lastOffset: 3n }]);
-    });
+        const log = (await backup.open()).catalog.openLogs().find(({ topic }) => topic === 'orders')!;
+        expect(log.extents.flatMap((extent) => extent.abortedTransactions)).toEqual([{ producerId: 7n, firstOffset: 1n, lastOffset: 3n }]);
+      },
+    );
   });
 });
 
@@ -230,19 +230,19 @@ describe('merging and deleting', () => {
     expect(await backup.read()).toBe('ab');
   });
 
-  test.each([
-    { later: 'cd' },
-    { later: '' },
-  ])('a bucket that was emptied gets a new backup before the next sweep (later records: $later)', async ({ later }) => {
-    const backup = new TestBackup();
-    await backup.write('ab');
-    backup.objects.clear();
+  test.each([{ later: 'cd' }, { later: '' }])(
+    'a bucket that was emptied gets a new backup before the next sweep (later records: $later)',
+    async ({ later }) => {
+      const backup = new TestBackup();
+      await backup.write('ab');
+      backup.objects.clear();
 
-    await backup.write(later);
-    await backup.runForMs(25_000);
+      await backup.write(later);
+      await backup.runForMs(25_000);
 
-    expect(await backup.read()).toBe(`ab${later}`);
-  });
+      expect(await backup.read()).toBe(`ab${later}`);
+    },
+  );
 
   test('the lease of a killed restore process blocks deletions in the bucket for 30 minutes', async () => {
     const backup = new TestBackup({ sweepIntervalMs: 60_000 });
@@ -347,28 +347,26 @@ describe('ownership', () => {
     expect([await backup.read({ sequence: head.sequence }), await backup.read()]).toEqual(['abc', 'abX']);
   });
 
-  test.each([
-    { isTiered: false },
-    { isTiered: true },
-  ])('after a takeover, a copied data directory uploads its own records even if leader epochs match (tiered: $isTiered)', async ({
-    isTiered,
-  }) => {
-    const backup = new TestBackup();
-    await backup.write('ab');
-    if (isTiered) backup.cluster.tier(1n);
-    const copy = backup.cluster.copy();
-    backup.restart();
-    await backup.write('cd');
-    backup.uploader.close();
-    const head = (await backup.open()).catalog.head!;
-    copy.restart();
-    for (const value of 'XYZ') copy.append(value);
+  test.each([{ isTiered: false }, { isTiered: true }])(
+    'after a takeover, a copied data directory uploads its own records even if leader epochs match (tiered: $isTiered)',
+    async ({ isTiered }) => {
+      const backup = new TestBackup();
+      await backup.write('ab');
+      if (isTiered) backup.cluster.tier(1n);
+      const copy = backup.cluster.copy();
+      backup.restart();
+      await backup.write('cd');
+      backup.uploader.close();
+      const head = (await backup.open()).catalog.head!;
+      copy.restart();
+      for (const value of 'XYZ') copy.append(value);
 
-    backup.start(copy, { takeOver: takeOverToken(head) });
-    await backup.runForMs(30_000);
+      backup.start(copy, { takeOver: takeOverToken(head) });
+      await backup.runForMs(30_000);
 
-    expect([await backup.read({ sequence: head.sequence }), await backup.read()]).toEqual(['abcd', 'abXYZ']);
-  });
+      expect([await backup.read({ sequence: head.sequence }), await backup.read()]).toEqual(['abcd', 'abXYZ']);
+    },
+  );
 
   test('the original cluster keeps its tiered records when it takes its bucket back', async () => {
     const backup = new TestBackup({ ...busy, retentionMs: 60_000 });
@@ -419,30 +417,30 @@ describe('ownership', () => {
     { log: 'the same epochs and offsets', hasSnapshot: false },
     { log: 'a snapshot in place of those offsets', hasSnapshot: true, ageMs: 3_600_000 },
     { log: 'a new snapshot in place of those offsets', hasSnapshot: true },
-  ])('a copied data directory never writes to the bucket while the original cluster does, even if its metadata log has $log', async ({
-    hasSnapshot,
-    ageMs = 0,
-  }) => {
-    const backup = new TestBackup();
-    await backup.write('a');
-    const copy = backup.cluster.copy();
-    backup.restart();
-    await backup.runForMs(100);
-    copy.restart();
-    copy.append('X');
-    if (hasSnapshot) {
-      copy.changeMetadata([]);
-      copy.metadataLog = [];
-      copy.changeMetadata([]);
-      backup.host.jumpClock(ageMs);
-    }
-    await backup.write('b');
+  ])(
+    'a copied data directory never writes to the bucket while the original cluster does, even if its metadata log has $log',
+    async ({ hasSnapshot, ageMs = 0 }) => {
+      const backup = new TestBackup();
+      await backup.write('a');
+      const copy = backup.cluster.copy();
+      backup.restart();
+      await backup.runForMs(100);
+      copy.restart();
+      copy.append('X');
+      if (hasSnapshot) {
+        copy.changeMetadata([]);
+        copy.metadataLog = [];
+        copy.changeMetadata([]);
+        backup.host.jumpClock(ageMs);
+      }
+      await backup.write('b');
 
-    const uploader = backup.start(copy);
-    await backup.runForMs(2000);
-    await backup.write('c');
+      const uploader = backup.start(copy);
+      await backup.runForMs(2000);
+      await backup.write('c');
 
-    expect(uploader.status).toMatchObject({ problem: expect.stringContaining('belongs to another copy'), puts: { backup: 0 } });
-    expect(await backup.read()).toBe('abc');
-  });
+      expect(uploader.status).toMatchObject({ problem: expect.stringContaining('belongs to another copy'), puts: { backup: 0 } });
+      expect(await backup.read()).toBe('abc');
+    },
+  );
 });

@@ -167,7 +167,7 @@ export class Uploader {
     const { clock } = bucket;
     const { signal } = this.#closed;
     const backoff = new Backoff(backoffs.external);
-    for (let incomplete = 0; !signal.aborted; ) {
+    for (let incomplete = 0; !signal.aborted;) {
       const startedAt = clock.monotonic();
       const { intervalMs } = settings();
       const callers = this.#callers;

@@ -210,18 +210,18 @@ test('packs that are merged and deleted during a verification are not reported a
   expect((await new Verification(second).run()).damage).toMatchObject([{ object: backup.packOf(5) }]);
 });
 
-test.each([
-  'packs',
-  'entries',
-])('a verification that was interrupted while it read the %s resumes without reading the same objects again', async (phase) => {
-  const backup = await TestBackup.create(40);
+test.each(['packs', 'entries'])(
+  'a verification that was interrupted while it read the %s resumes without reading the same objects again',
+  async (phase) => {
+    const backup = await TestBackup.create(40);
 
-  const { checked, damage, lastGoodPoint } = await backup.verify({ from: await backup.interrupt(phase) });
+    const { checked, damage, lastGoodPoint } = await backup.verify({ from: await backup.interrupt(phase) });
 
-  expect({ damage, last: lastGoodPoint?.sequence }).toEqual({ damage: [], last: 40 });
-  expect(checked.packs).toBeLessThan(phase === 'packs' ? 40 : 1);
-  expect(checked.entries).toBe(phase === 'packs' ? 40 : 24);
-});
+    expect({ damage, last: lastGoodPoint?.sequence }).toEqual({ damage: [], last: 40 });
+    expect(checked.packs).toBeLessThan(phase === 'packs' ? 40 : 1);
+    expect(checked.entries).toBe(phase === 'packs' ? 40 : 24);
+  },
+);
 
 test.each(['pack', 'entry'])('a resumed verification still reports a damaged %s from before the interruption', async (kind) => {
   const backup = await TestBackup.create(40);

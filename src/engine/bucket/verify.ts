@@ -206,7 +206,7 @@ export class Verification {
     const read = (sequence: number) => bucket.readEntry(sequence).catch(returnDamage);
     const progress = await this.#options.observe?.('entries', count);
     try {
-      for (let done = 0; done < count; ) {
+      for (let done = 0; done < count;) {
         await this.#keepGoing();
         const sequences = Array.from({ length: Math.min(parallelEntries, count - done) }, (_, index) => first + done + index);
         for (const [index, entry] of (await bucket.clock.scheduler.map(sequences, read)).entries()) {

@@ -17,19 +17,12 @@ test.each([
   expect(compileNamePattern(pattern)(topic)).toBe(expected);
 });
 
-test.each([
-  '*',
-  '(',
-  'a{2,1}',
-  '(?=a)',
-  '\\1',
-  'x'.repeat(1025),
-  '(a{60}b){40}',
-  '.{1000}.{1000}.{1000}',
-  '([a-z]{3}){1000}',
-])("the invalid regular expression '%s' is rejected", (pattern) => {
-  expect(() => compileNamePattern(pattern)).toThrow(expect.objectContaining({ errorName: 'INVALID_REGULAR_EXPRESSION' }));
-});
+test.each(['*', '(', 'a{2,1}', '(?=a)', '\\1', 'x'.repeat(1025), '(a{60}b){40}', '.{1000}.{1000}.{1000}', '([a-z]{3}){1000}'])(
+  "the invalid regular expression '%s' is rejected",
+  (pattern) => {
+    expect(() => compileNamePattern(pattern)).toThrow(expect.objectContaining({ errorName: 'INVALID_REGULAR_EXPRESSION' }));
+  },
+);
 
 test('a regular expression that causes catastrophic backtracking in other engines matches in linear time', () => {
   const matches = compileNamePattern('(a+)+(a+)+(a+)+b');
@@ -38,17 +31,11 @@ test('a regular expression that causes catastrophic backtracking in other engine
   expect(matches('a'.repeat(249))).toBe(false);
 });
 
-test.each([
-  '(b|c…)',
-  '[b|c…]',
-  '[]|c…]',
-  '[^]|c…]',
-  '[[:alpha:]|c…]',
-  'b\\|c…',
-  '\\Qb|c…\\E',
-  '(?i)b|c…',
-])('a long regular expression is not split inside %s', (template) => {
-  const parts = ['a'.repeat(1_000), template.replace('…', 'c'.repeat(100))];
+test.each(['(b|c…)', '[b|c…]', '[]|c…]', '[^]|c…]', '[[:alpha:]|c…]', 'b\\|c…', '\\Qb|c…\\E', '(?i)b|c…'])(
+  'a long regular expression is not split inside %s',
+  (template) => {
+    const parts = ['a'.repeat(1_000), template.replace('…', 'c'.repeat(100))];
 
-  expect([...splitNamePattern(parts.join('|'))]).toEqual(parts);
-});
+    expect([...splitNamePattern(parts.join('|'))]).toEqual(parts);
+  },
+);

@@ -1,5 +1,5 @@
 /** Test support for this folder and others: creates single metadata records, and random sequences of valid records. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PartitionChangeRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { unassignedDirectory } from './image/directory-ids.ts';

@@ -26,7 +26,7 @@ function sendFetch(node: TestNode, replica: ReplicaKey): readonly RaftEffect[] {
  */
 function runLeader(node: TestNode, forMs: number, ...fetching: readonly ReplicaKey[]): readonly RaftEffect[] {
   const effects: RaftEffect[] = [];
-  for (const end = node.now + forMs; node.now < end; ) {
+  for (const end = node.now + forMs; node.now < end;) {
     effects.push(...node.step({ type: 'tick' }, node.now + 100));
     for (const replica of fetching) effects.push(...sendFetch(node, replica));
   }

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { batch, TestNode } from './testing.ts';
 import type { RaftRequest } from './types.ts';
@@ -76,8 +76,8 @@ function caughtUpFetch({ core, log }: TestNode): RaftRequest {
   };
 }
 
-test.each(['follower', 'leader'])('no sequence of requests makes the Raft state machine of a %s throw', (state) => {
-  fc.assert(
+test.each(['follower', 'leader'])('no sequence of requests makes the Raft state machine of a %s throw', async (state) => {
+  await fc.assert(
     fc.property(fc.array(anyRequest, { minLength: 1, maxLength: 8 }), (requests) => {
       const node = new TestNode({ batches: [batch(0n, 1, [1, 2, 3]), batch(1n, 1)] });
       if (state === 'leader') {

@@ -24,7 +24,7 @@ export function explainLostMetadata(leaderId: number, offset: bigint): string {
  * @throws ClusterMismatchError if the truncation would remove any other committed record
  */
 export async function checkTruncationOfCommitted(log: Log, offset: bigint, leaderId: number): Promise<void> {
-  for (let fetchOffset = offset; fetchOffset < log.highWatermark; ) {
+  for (let fetchOffset = offset; fetchOffset < log.highWatermark;) {
     const { records } = await log.read({ fetchOffset, upTo: log.highWatermark, maxBytes: 1 << 20 });
     if (records.length === 0) return;
     for (const batch of batchesIn(records)) {

@@ -290,23 +290,23 @@ test.each([
 test.each([
   { commitMs: 10, waitsLonger: false },
   { commitMs: 2000, waitsLonger: true },
-])('a leader that is elected late extends its fetch timeout only after a slow commit ($commitMs ms: $waitsLonger)', ({
-  commitMs,
-  waitsLonger,
-}) => {
-  const node = new TestNode();
-  winNextPreVote(node);
-  winNextPreVote(node);
-  answerVote(node, true);
-  node.step({ type: 'flushed' });
-  node.request(fetch(2, node.core.epoch, node.log.endOffset), node.now + commitMs);
-  expect(node.core.isEstablishedLeader).toBe(true);
-  const since = node.now;
+])(
+  'a leader that is elected late extends its fetch timeout only after a slow commit ($commitMs ms: $waitsLonger)',
+  ({ commitMs, waitsLonger }) => {
+    const node = new TestNode();
+    winNextPreVote(node);
+    winNextPreVote(node);
+    answerVote(node, true);
+    node.step({ type: 'flushed' });
+    node.request(fetch(2, node.core.epoch, node.log.endOffset), node.now + commitMs);
+    expect(node.core.isEstablishedLeader).toBe(true);
+    const since = node.now;
 
-  while (node.core.stateName === 'leader') node.wait();
+    while (node.core.stateName === 'leader') node.wait();
 
-  expect(node.now - since > 3000).toBe(waitsLonger);
-});
+    expect(node.now - since > 3000).toBe(waitsLonger);
+  },
+);
 
 test('a follower flushes fetched records before its next fetch', () => {
   const { fetchId, node } = follower();

@@ -380,22 +380,22 @@ test('a voter that restarts at another address reports it to the leader with Upd
   expect(back.committed).toEqual(['a', 'b']);
 });
 
-test.each([
-  'cleanly stopped',
-  'killed',
-])('after all voters were %s and restart at other addresses, they elect a leader if --peers lists these addresses', async (how) => {
-  const hosts = await startThreeBrokers(23);
-  await hosts.commit('a');
-  const names = ['b1', 'b2', 'b3'];
-  for (const name of names) {
-    if (how === 'killed') hosts.kill(name);
-    else await hosts.stop(name);
-  }
+test.each(['cleanly stopped', 'killed'])(
+  'after all voters were %s and restart at other addresses, they elect a leader if --peers lists these addresses',
+  async (how) => {
+    const hosts = await startThreeBrokers(23);
+    await hosts.commit('a');
+    const names = ['b1', 'b2', 'b3'];
+    for (const name of names) {
+      if (how === 'killed') hosts.kill(name);
+      else await hosts.stop(name);
+    }
 
-  for (const name of names) await hosts.start(name, ['b1:9094', 'b2:9094', 'b3:9094'], 9094);
-  await hosts.commit('b');
+    for (const name of names) await hosts.start(name, ['b1:9094', 'b2:9094', 'b3:9094'], 9094);
+    await hosts.commit('b');
 
-  expect([...hosts.brokers.values()].map(({ committed }) => committed)).toEqual(names.map(() => ['a', 'b']));
-  const ports = () => [...hosts.brokers.values()].flatMap(({ raft }) => raft.voters.map(({ address }) => address.port));
-  await hosts.until('all brokers know all new addresses', () => ports().every((port) => port === 9094));
-});
+    expect([...hosts.brokers.values()].map(({ committed }) => committed)).toEqual(names.map(() => ['a', 'b']));
+    const ports = () => [...hosts.brokers.values()].flatMap(({ raft }) => raft.voters.map(({ address }) => address.port));
+    await hosts.until('all brokers know all new addresses', () => ports().every((port) => port === 9094));
+  },
+);

@@ -128,7 +128,7 @@ export class TestNode {
         return this.step({ type: 'response', requestId: effect.requestId, response: { type: 'vote', ...responseBase, granted: true } });
       });
     for (let attempt = 0; attempt < 200 && this.core.stateName !== 'leader'; attempt++) {
-      for (let effects = this.wait(); effects.length > 0; ) effects = granted(effects);
+      for (let effects = this.wait(); effects.length > 0;) effects = granted(effects);
     }
   }
 

@@ -224,12 +224,7 @@ export interface DiscoveryResponse {
 }
 
 export type RaftResponse =
-  | RaftVoteResponse
-  | QuorumEpochResponse
-  | RaftFetchResponse
-  | RaftFetchSnapshotResponse
-  | ChangeVotersResponse
-  | DiscoveryResponse;
+  RaftVoteResponse | QuorumEpochResponse | RaftFetchResponse | RaftFetchSnapshotResponse | ChangeVotersResponse | DiscoveryResponse;
 
 export type RaftEvent =
   | { readonly type: 'tick' }

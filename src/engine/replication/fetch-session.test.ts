@@ -99,18 +99,16 @@ test('a follower that stops fetching sends one final request, which closes the f
   expect(session.buildFinalRequest()).toBeUndefined();
 });
 
-test.each([
-  'currentLeaderEpoch',
-  'lastFetchedEpoch',
-  'logStartOffset',
-  'highWatermark',
-] as const)('a partition whose %s has changed is included in the next fetch request', (field) => {
-  const session = open(at('a', 0n));
+test.each(['currentLeaderEpoch', 'lastFetchedEpoch', 'logStartOffset', 'highWatermark'] as const)(
+  'a partition whose %s has changed is included in the next fetch request',
+  (field) => {
+    const session = open(at('a', 0n));
 
-  session.set({ ...at('a', 0n), [field]: field.endsWith('Epoch') ? 9 : 9n });
+    session.set({ ...at('a', 0n), [field]: field.endsWith('Epoch') ? 9 : 9n });
 
-  expect(summarizeRequest(session.buildNextRequest(100)).requested).toEqual(['a@0']);
-});
+    expect(summarizeRequest(session.buildNextRequest(100)).requested).toEqual(['a@0']);
+  },
+);
 
 function createSession(...positions: FetchPosition[]): FetchSession {
   const session = new FetchSession();

@@ -56,19 +56,19 @@ test.each<{ errorCode: ErrorName; maximal: number[]; because: string }>([
     because: 'an earlier attempt may have taken effect, and the metadata log will show it',
   },
   { errorCode: 'FENCED_LEADER_EPOCH', maximal: [1, 2], because: 'there is a new leader, and the metadata log will show it' },
-])('after the controller responds to an ISR change with $errorCode, the maximal ISR is $maximal: $because', async ({
-  errorCode,
-  maximal,
-}) => {
-  const { host, partition, controller } = await startLeader();
-  controller.errorCode = errorCode;
+])(
+  'after the controller responds to an ISR change with $errorCode, the maximal ISR is $maximal: $because',
+  async ({ errorCode, maximal }) => {
+    const { host, partition, controller } = await startLeader();
+    controller.errorCode = errorCode;
 
-  sendFollowerFetch(partition, 2);
-  await host.advance(500);
+    sendFollowerFetch(partition, 2);
+    await host.advance(500);
 
-  expect(controller.requests.length).toBe(1);
-  expect([partition.leader!.isr, partition.leader!.maximalIsr]).toEqual([[1], maximal]);
-});
+    expect(controller.requests.length).toBe(1);
+    expect([partition.leader!.isr, partition.leader!.maximalIsr]).toEqual([[1], maximal]);
+  },
+);
 
 test('an ISR change is not retried when the metadata log contains the new ISR', async () => {
   const { host, partition, controller } = await startLeader();

@@ -50,9 +50,12 @@ test.each([
   ['follows, reaches, leads', 4, electedAt],
   ['follows, reaches, leads', 5, undefined],
   ['follows, reaches, leads, resigns, leads', 5, undefined],
-])('after the events "%s", a follower with last epoch %i must pass %o to replace the leader (undefined: it never can)', (story, epoch, position) => {
-  expect(after(story).positionToBeat(epoch)).toEqual(position);
-});
+])(
+  'after the events "%s", a follower with last epoch %i must pass %o to replace the leader (undefined: it never can)',
+  (story, epoch, position) => {
+    expect(after(story).positionToBeat(epoch)).toEqual(position);
+  },
+);
 
 test.each([
   ['leads, resigns', 6, false, 12n],
@@ -60,9 +63,12 @@ test.each([
   ['follows, catches up', 6, true, 8n],
   ['follows, catches up', 6, false, undefined],
   ['follows, reaches', 6, true, undefined],
-])('after the events "%s", a replica that follows in epoch %i (in sync: %s) knows that offsets from %s on are uncommitted', (story, epoch, isInSync, offset) => {
-  expect(after(story).startFollowing(epoch, isInSync, 8n)).toBe(offset);
-});
+])(
+  'after the events "%s", a replica that follows in epoch %i (in sync: %s) knows that offsets from %s on are uncommitted',
+  (story, epoch, isInSync, offset) => {
+    expect(after(story).startFollowing(epoch, isInSync, 8n)).toBe(offset);
+  },
+);
 
 test.each<[Partial<Divergence>, string, boolean?]>([
   [{}, 'truncate', true],

@@ -141,8 +141,7 @@ export interface Divergence {
  * quarantined, because they may still be needed (C3).
  */
 export type Resolution =
-  | { readonly action: 'refuse' | 'ask again' }
-  | { readonly action: 'copy again' | 'truncate'; readonly quarantines: boolean };
+  { readonly action: 'refuse' | 'ask again' } | { readonly action: 'copy again' | 'truncate'; readonly quarantines: boolean };
 
 /**
  * Decides what a follower does with the records that its leader lacks. Even records above the follower's high watermark may be committed.

@@ -21,19 +21,18 @@ test.each([
   { minBytes: 12 * batchBytes, from: 0n, atLeast: 12 },
   { minBytes: 12 * batchBytes, from: 22n, atLeast: 12 },
   { minBytes: 1_000_000, from: 0n, atLeast: 40 },
-])('a read of at least $minBytes bytes from offset $from continues across segments and the tail cache', async ({
-  minBytes,
-  from,
-  atLeast,
-}) => {
-  const { host, partition } = await createPartitionWithManySegments();
+])(
+  'a read of at least $minBytes bytes from offset $from continues across segments and the tail cache',
+  async ({ minBytes, from, atLeast }) => {
+    const { host, partition } = await createPartitionWithManySegments();
 
-  const { records } = await host.finish(partition.read({ ...readOptions(from), minBytes }));
+    const { records } = await host.finish(partition.read({ ...readOptions(from), minBytes }));
 
-  const offsets = Array.from(batchesIn(records), ({ baseOffset }) => baseOffset);
-  expect(offsets.length).toBeGreaterThanOrEqual(atLeast);
-  expect(offsets).toEqual(offsets.map((_, i) => from + BigInt(i)));
-});
+    const offsets = Array.from(batchesIn(records), ({ baseOffset }) => baseOffset);
+    expect(offsets.length).toBeGreaterThanOrEqual(atLeast);
+    expect(offsets).toEqual(offsets.map((_, i) => from + BigInt(i)));
+  },
+);
 
 test.each([
   { options: { maxBytes: 7 * batchBytes }, batches: 7, isLimited: true },

@@ -229,21 +229,21 @@ describe('topic deletion', () => {
   test.each([
     { topic: 'bills', topicId: billsId },
     { topic: 'orders', topicId: recreatedOrdersId },
-  ])('a log on disk is quarantined if its topic was never in the metadata, and a new topic $topic is created', async ({
-    topic,
-    topicId,
-  }) => {
-    const { host, manager } = await startBrokerWithOrdersTopic();
-    await host.finish(appendTo(manager.partitions.leader('orders', 0), batchOf(['kept']), -1, minuteMs).committed!);
+  ])(
+    'a log on disk is quarantined if its topic was never in the metadata, and a new topic $topic is created',
+    async ({ topic, topicId }) => {
+      const { host, manager } = await startBrokerWithOrdersTopic();
+      await host.finish(appendTo(manager.partitions.leader('orders', 0), batchOf(['kept']), -1, minuteMs).committed!);
 
-    const restarted = await restart(host);
-    restarted.metadata.commit(...topicRecords(topic, topicId, [nodeId]));
-    await host.finish(restarted.manager.removeDeletedTopics());
+      const restarted = await restart(host);
+      restarted.metadata.commit(...topicRecords(topic, topicId, [nodeId]));
+      await host.finish(restarted.manager.removeDeletedTopics());
 
-    expect(host.directory.partitions().map((log) => log.topicId)).toEqual([topicId]);
-    const [item] = host.directory.quarantine.items;
-    expect(host.disk.readFile(`${item!.path}/00000000000000000000.log`).includes('kept')).toBe(true);
-  });
+      expect(host.directory.partitions().map((log) => log.topicId)).toEqual([topicId]);
+      const [item] = host.directory.quarantine.items;
+      expect(host.disk.readFile(`${item!.path}/00000000000000000000.log`).includes('kept')).toBe(true);
+    },
+  );
 
   test('a log is quarantined if the metadata was rolled back and no longer assigns the partition to this broker (C3)', async () => {
     const { host, manager } = await startBrokerWithOrdersTopic();

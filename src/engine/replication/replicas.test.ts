@@ -271,16 +271,16 @@ describe('corrupt replica logs (S3)', () => {
     expect(host.directory.failedPartitions()).toHaveLength(1);
   });
 
-  test.each([
-    { duringFlush: false },
-    { duringFlush: true },
-  ])('a replica goes offline and is reported if its open log turns out to be corrupt (during a flush: $duringFlush)', async (how) => {
-    const { manager, peers, reading } = await startLeaderWithCorruptLog(how);
+  test.each([{ duringFlush: false }, { duringFlush: true }])(
+    'a replica goes offline and is reported if its open log turns out to be corrupt (during a flush: $duringFlush)',
+    async (how) => {
+      const { manager, peers, reading } = await startLeaderWithCorruptLog(how);
 
-    expect(reading.errorName).toBe('KAFKA_STORAGE_ERROR');
-    expect(() => manager.partitions.leader('orders', 0)).toThrow(expect.objectContaining({ errorName: 'KAFKA_STORAGE_ERROR' }));
-    expect(peers.assigned).toEqual([lostDirectory]);
-  });
+      expect(reading.errorName).toBe('KAFKA_STORAGE_ERROR');
+      expect(() => manager.partitions.leader('orders', 0)).toThrow(expect.objectContaining({ errorName: 'KAFKA_STORAGE_ERROR' }));
+      expect(peers.assigned).toEqual([lostDirectory]);
+    },
+  );
 
   test('a log that was found corrupt while it was open is deleted when its replica moves to another broker (M7)', async () => {
     const { host, metadata, manager } = await startLeaderWithCorruptLog();

@@ -91,9 +91,9 @@ export class AuditLog {
    * @param changes one text per change, without secrets
    */
   change(client: AuditedClient, api: string, changes: readonly string[]): void {
-    for (let start = 0; start < changes.length; ) {
+    for (let start = 0; start < changes.length;) {
       let end = start + 1;
-      for (let length = changes[start]!.length; end < changes.length && (length += changes[end]!.length) <= maxChangesLength; ) end++;
+      for (let length = changes[start]!.length; end < changes.length && (length += changes[end]!.length) <= maxChangesLength;) end++;
       const fields = { event: 'change', ...fieldsOf(client), api, changes: changes.slice(start, end) };
       this.#write('info', fields, `${nameOf(client)} requested ${api}`);
       start = end;

@@ -77,16 +77,16 @@ test.each([
     }
 });
 
-test.each([
-  '--peers',
-  'the metadata',
-])('a broker is authenticated when it connects to an address in %s, even if the receiver advertises another address', async (where) => {
-  const second = await startBroker(2, { advertised: { host: 'behind-nat', port: 19092 } });
-  const first = await startBroker(1, { peers: where === '--peers' ? [second.address] : [] });
-  if (where === 'the metadata') registered.set(2, second.address);
+test.each(['--peers', 'the metadata'])(
+  'a broker is authenticated when it connects to an address in %s, even if the receiver advertises another address',
+  async (where) => {
+    const second = await startBroker(2, { advertised: { host: 'behind-nat', port: 19092 } });
+    const first = await startBroker(1, { peers: where === '--peers' ? [second.address] : [] });
+    if (where === 'the metadata') registered.set(2, second.address);
 
-  expect(await first.connectTo(second)).toBe('Broker:1');
-});
+    expect(await first.connectTo(second)).toBe('Broker:1');
+  },
+);
 
 test('a broker is authenticated when it connects to itself through an alias of its address in --peers', async () => {
   const broker = await startBroker(1, { advertised: { host: 'behind-nat', port: 19092 }, peers: [{ host: 'host-1', port: 9092 }] });

@@ -97,7 +97,7 @@ export async function sweepDiskSteps(
         void Promise.allSettled([operation]).then(() => (isSettled = true));
         let idleTurns = 0;
         disk.observe(() => (idleTurns = 0));
-        for (let step = 0; step < steps && !isComplete; ) {
+        for (let step = 0; step < steps && !isComplete;) {
           idleTurns++;
           await null;
           if (idleTurns === 0) step++;
@@ -187,7 +187,7 @@ export function segmentOffsetsOf({ segments }: PartitionLog): bigint[] {
 /** Lists all records of a log as `offset:text`. */
 export async function contentOf(log: PartitionLog): Promise<string[]> {
   const texts: string[] = [];
-  for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
+  for (let offset = log.logStartOffset; offset < log.logEndOffset;) {
     const bytes = await readBatches(log, offset, 1000, log.logEndOffset);
     const batches = [...batchesIn(bytes)];
     texts.push(...textsOf(bytes));

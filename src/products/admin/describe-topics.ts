@@ -89,8 +89,7 @@ async function describeFromMetadata(cluster: Cluster, names: readonly string[]):
 }
 
 type PartitionResponse =
-  | DescribeTopicPartitionsResponse['topics'][number]['partitions'][number]
-  | MetadataResponse['topics'][number]['partitions'][number];
+  DescribeTopicPartitionsResponse['topics'][number]['partitions'][number] | MetadataResponse['topics'][number]['partitions'][number];
 
 function toDescribedPartition({
   partitionIndex,

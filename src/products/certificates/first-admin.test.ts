@@ -90,21 +90,19 @@ test.each<{
     isValid: false,
   },
   { because: 'another broker has chosen another password', rules: { onlyOnFirstVoter: true }, mechanisms: 0, isValid: false },
-])('after a new broker has started, the admin has $mechanisms SCRAM mechanisms, because $because', async ({
-  before,
-  rules,
-  mechanisms,
-  isValid,
-}) => {
-  const cluster = new TestCluster(1);
-  await cluster.run(async () => {
-    await cluster.start({ hasBucket: false });
-    await before?.(cluster);
+])(
+  'after a new broker has started, the admin has $mechanisms SCRAM mechanisms, because $because',
+  async ({ before, rules, mechanisms, isValid }) => {
+    const cluster = new TestCluster(1);
+    await cluster.run(async () => {
+      await cluster.start({ hasBucket: false });
+      await before?.(cluster);
 
-    expect(await startWithNewDisk(cluster, rules)).toBe(isValid);
-    expect(mechanismsOf(cluster)).toBe(mechanisms);
-  });
-});
+      expect(await startWithNewDisk(cluster, rules)).toBe(isValid);
+      expect(mechanismsOf(cluster)).toBe(mechanisms);
+    });
+  },
+);
 
 test('a removed admin stays removed after a restore', async () => {
   const old = new TestCluster(1);
@@ -170,7 +168,8 @@ test.each<{ evidence: string; before?(cluster: TestCluster): Promise<unknown>; s
     await expect(setUpAdmin(cluster, files, settings)).rejects.toThrow(evidence);
 
     expect(files.unconfirmedAdmin).toBe('admin');
-  }));
+  }),
+);
 
 test('an operator can name an admin who already has ACLs', () =>
   withCluster(async (cluster) => {

@@ -91,35 +91,36 @@ function connectionOf(files: SecurityFiles) {
 test.each<{ key: KeyPlace; holders: number[] }>([
   { key: 'broker 2', holders: [2] },
   { key: 'a directory', holders: [] },
-])('if the CA key is in $key, interrupting a CA rotation after any request locks nobody out', { timeout: 60_000 }, async ({
-  key,
-  holders,
-}) => {
-  for (let requests = 2, hasFailed = true; hasFailed; requests += 1) {
-    const cluster = await TestCluster.create(key);
-    const old = cluster.source.authorities()[0]!;
-    cluster.check = () => {
+])(
+  'if the CA key is in $key, interrupting a CA rotation after any request locks nobody out',
+  { timeout: 60_000 },
+  async ({ key, holders }) => {
+    for (let requests = 2, hasFailed = true; hasFailed; requests += 1) {
+      const cluster = await TestCluster.create(key);
+      const old = cluster.source.authorities()[0]!;
+      cluster.check = () => {
+        expect(cluster.files.every((files) => accepts(old.x509, files))).toBe(true);
+        const issuers = new Set(cluster.files.map((files) => files.issuerOf()!.id));
+        for (const files of cluster.files) expect(files.authorities().map(({ id }) => id)).toEqual(expect.arrayContaining([...issuers]));
+      };
+      cluster.requestsUntilFailure = requests;
+
+      hasFailed = await cluster.rotate().then(
+        () => false,
+        (error: unknown) => (error instanceof NetworkError ? true : Promise.reject(error)),
+      );
+      Object.assign(cluster, { requestsUntilFailure: -1, check() {} });
+      cluster.restartBrokers();
+      await cluster.rotate();
+
+      const trusted = cluster.files.flatMap((files) => files.authorities().map(({ id }) => id));
+      expect([trusted.length, new Set(trusted).size, trusted.includes(old.id)]).toEqual([3, 1, false]);
+      expect((await cluster.read()).keyHolders).toEqual(holders);
       expect(cluster.files.every((files) => accepts(old.x509, files))).toBe(true);
-      const issuers = new Set(cluster.files.map((files) => files.issuerOf()!.id));
-      for (const files of cluster.files) expect(files.authorities().map(({ id }) => id)).toEqual(expect.arrayContaining([...issuers]));
-    };
-    cluster.requestsUntilFailure = requests;
-
-    hasFailed = await cluster.rotate().then(
-      () => false,
-      (error: unknown) => (error instanceof NetworkError ? true : Promise.reject(error)),
-    );
-    Object.assign(cluster, { requestsUntilFailure: -1, check() {} });
-    cluster.restartBrokers();
-    await cluster.rotate();
-
-    const trusted = cluster.files.flatMap((files) => files.authorities().map(({ id }) => id));
-    expect([trusted.length, new Set(trusted).size, trusted.includes(old.id)]).toEqual([3, 1, false]);
-    expect((await cluster.read()).keyHolders).toEqual(holders);
-    expect(cluster.files.every((files) => accepts(old.x509, files))).toBe(true);
-    if (cluster.directory !== undefined) expect(cluster.directory.authorities().map(({ id }) => id)).toEqual([trusted[0]]);
-  }
-});
+      if (cluster.directory !== undefined) expect(cluster.directory.authorities().map(({ id }) => id)).toEqual([trusted[0]]);
+    }
+  },
+);
 
 test('a rotation closes the connections of a removed broker, rejects its certificate, and changes the ticket secret', async () => {
   const cluster = await TestCluster.create('all brokers');

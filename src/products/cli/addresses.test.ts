@@ -56,25 +56,23 @@ test('an empty --peers means a single-broker cluster', () => {
   expect(parsePeers('', own)).toEqual({ peers: [], notes: [] });
 });
 
-test.each([
-  'localhost:8080',
-  '127.0.0.1:8080',
-  '[::1]:8080',
-  'LOCALHOST:8080',
-])("--peers ignores the broker's own address %s with a warning", (entry) => {
-  const { peers, notes } = parsePeers(`${entry},localhost:8081`, own);
+test.each(['localhost:8080', '127.0.0.1:8080', '[::1]:8080', 'LOCALHOST:8080'])(
+  "--peers ignores the broker's own address %s with a warning",
+  (entry) => {
+    const { peers, notes } = parsePeers(`${entry},localhost:8081`, own);
 
-  expect(peers).toEqual([{ host: 'localhost', port: 8081 }]);
-  expect(notes).toEqual([`--peers contains ${entry}, this broker's own address. Ignored.`]);
-});
+    expect(peers).toEqual([{ host: 'localhost', port: 8081 }]);
+    expect(notes).toEqual([`--peers contains ${entry}, this broker's own address. Ignored.`]);
+  },
+);
 
 test('--peers accepts a broker on another host that has the same port as this broker', () => {
   expect(parsePeers('10.0.0.2:8080', own).peers).toHaveLength(1);
 });
 
-test.each([
-  'localhost:8081,localhost:8081',
-  'localhost:8081,127.0.0.1:8081',
-])('--peers=%s is rejected, because it contains the same broker twice', (text) => {
-  expect(() => parsePeers(text, own)).toThrow('is listed twice');
-});
+test.each(['localhost:8081,localhost:8081', 'localhost:8081,127.0.0.1:8081'])(
+  '--peers=%s is rejected, because it contains the same broker twice',
+  (text) => {
+    expect(() => parsePeers(text, own)).toThrow('is listed twice');
+  },
+);

@@ -77,20 +77,20 @@ test.each([
   { command: 'user remove alice --with-access', loss: 'alice: allow read on topic orders', check: 'user list' },
   { command: 'acl remove --user=alice', loss: 'alice: allow read on topic orders', check: 'acl list' },
   { command: 'quota remove --user=alice', loss: 'the quota producer_byte_rate of user alice', check: 'quota list' },
-])('on a terminal, $command says what it deletes, and changes nothing after Enter', { timeout: 60_000 }, async ({
-  command,
-  loss,
-  check,
-}) => {
-  const before = await run(check);
+])(
+  'on a terminal, $command says what it deletes, and changes nothing after Enter',
+  { timeout: 60_000 },
+  async ({ command, loss, check }) => {
+    const before = await run(check);
 
-  const { code, screen } = await answer(command, '\r');
+    const { code, screen } = await answer(command, '\r');
 
-  expect(screen).toContain(loss);
-  expect(screen).toContain('Nothing changed.');
-  expect(code).toBe(1);
-  expect(await run(check)).toEqual({ ...before, code: 0 });
-});
+    expect(screen).toContain(loss);
+    expect(screen).toContain('Nothing changed.');
+    expect(code).toBe(1);
+    expect(await run(check)).toEqual({ ...before, code: 0 });
+  },
+);
 
 test('`topic empty` deletes the records that existed before its confirmation prompt, but not those that arrive later', {
   timeout: 60_000,
@@ -105,21 +105,25 @@ test('`topic empty` deletes the records that existed before its confirmation pro
   expect((await run('consume late -e')).output).toBe('during the question\n');
 });
 
-test.each(['delete', 'empty'])('`topic %s` spares a topic that replaces the shown one during the question', {
-  timeout: 60_000,
-}, async (verb) => {
-  await run(`topic create replaced-${verb}`);
-  await runWithInput(`produce replaced-${verb}`, 'old\n');
-
-  const result = await answer(`topic ${verb} replaced-${verb}`, 'y\r', async () => {
-    await run(`topic delete replaced-${verb}`);
+test.each(['delete', 'empty'])(
+  '`topic %s` spares a topic that replaces the shown one during the question',
+  {
+    timeout: 60_000,
+  },
+  async (verb) => {
     await run(`topic create replaced-${verb}`);
-    await runWithInput(`produce replaced-${verb}`, 'new\n');
-  });
+    await runWithInput(`produce replaced-${verb}`, 'old\n');
 
-  expect(result).toMatchObject({ code: 1, screen: expect.stringContaining('was created while this command waited') });
-  expect((await run(`consume replaced-${verb} -e`)).output).toBe('new\n');
-});
+    const result = await answer(`topic ${verb} replaced-${verb}`, 'y\r', async () => {
+      await run(`topic delete replaced-${verb}`);
+      await run(`topic create replaced-${verb}`);
+      await runWithInput(`produce replaced-${verb}`, 'new\n');
+    });
+
+    expect(result).toMatchObject({ code: 1, screen: expect.stringContaining('was created while this command waited') });
+    expect((await run(`consume replaced-${verb} -e`)).output).toBe('new\n');
+  },
+);
 
 test.each([
   { flags: ['--yes'], options: {}, because: 'it has --yes' },

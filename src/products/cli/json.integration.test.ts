@@ -144,26 +144,24 @@ describe('the --json flag of all commands', { timeout: 60_000 }, () => {
     expect(supporting.filter((name) => !tested.some((args) => `${args} `.startsWith(`${name} `)))).toEqual([]);
   });
 
-  test.each(jsonCases)('the command "$args --json" prints JSON on stdout, or an error on stderr', async ({
-    args,
-    input,
-    response,
-    error,
-  }) => {
-    const tested = [...args.split(' '), '--json'];
-    const { code, output, errors } = input === undefined ? await runInProcess(tested) : await inChildProcess(tested, input);
+  test.each(jsonCases)(
+    'the command "$args --json" prints JSON on stdout, or an error on stderr',
+    async ({ args, input, response, error }) => {
+      const tested = [...args.split(' '), '--json'];
+      const { code, output, errors } = input === undefined ? await runInProcess(tested) : await inChildProcess(tested, input);
 
-    if (error !== undefined) {
-      expect({ code, output }).toEqual({ code: error.code, output: response === undefined ? '' : `${JSON.stringify(response)}\n` });
-      expect(errors).toMatch(/^error: [^\n]+\n$/);
-      expect(errors).toContain(error.message);
-      return;
-    }
-    expect(code, errors).toBe(0);
-    // `-o json` prints an array on several lines.
-    if (!args.endsWith('-o json')) expect(output).toMatch(/^[^\n]+\n$/);
-    expect(JSON.parse(output)).toMatchObject(response!);
-  });
+      if (error !== undefined) {
+        expect({ code, output }).toEqual({ code: error.code, output: response === undefined ? '' : `${JSON.stringify(response)}\n` });
+        expect(errors).toMatch(/^error: [^\n]+\n$/);
+        expect(errors).toContain(error.message);
+        return;
+      }
+      expect(code, errors).toBe(0);
+      // `-o json` prints an array on several lines.
+      if (!args.endsWith('-o json')) expect(output).toMatch(/^[^\n]+\n$/);
+      expect(JSON.parse(output)).toMatchObject(response!);
+    },
+  );
 
   test('`topic empty` rejects a compacted topic, and suggests commands that work instead', async () => {
     await runInProcess(['topic', 'create', 'prices', '--config=cleanup.policy=compact', '--config=segment.bytes=1GiB']);

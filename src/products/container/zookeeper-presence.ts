@@ -135,7 +135,7 @@ export class ZooKeeperPresence {
     const nodes = new Set<string>();
     this.#addresses = new Map();
     // The node names start after the request id, the last transaction id, an error code and the number of names.
-    for (let position = 20; position + 4 <= response.length; ) {
+    for (let position = 20; position + 4 <= response.length;) {
       const [node = '', address] = response.toString('utf8', position + 4, (position += 4 + response.readUInt32BE(position))).split('=');
       nodes.add(node);
       if (address !== undefined && node.startsWith(this.#prefix)) this.#addresses.set(node, unescapeName(address));

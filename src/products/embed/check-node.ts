@@ -4,5 +4,5 @@ import { requiredNodeVersion } from '#platform';
 const requiredVersion = requiredNodeVersion(process.version);
 if (requiredVersion !== undefined)
   throw new Error(
-    `kafka-lite-cluster needs ${requiredVersion}, but this is ${process.version}. Update Node, or install it in your project: npm i -D node@24`,
+    `kafka-lite-cluster needs ${requiredVersion}, but this is ${process.version}. Update Node, or install it in your project: npm i -D node@26`,
   );

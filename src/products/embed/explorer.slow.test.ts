@@ -294,21 +294,21 @@ function ownClientTest(cluster: KafkaCluster, { hasBug, wait }: { hasBug: boolea
   };
 }
 
-test.each([
-  {},
-  { inputs: ['orders'] },
-])('with %j, a test that ends at the first right result does not survive a redelivery', async (options) => {
-  await using cluster = await startCluster({ topics });
+test.each([{}, { inputs: ['orders'] }])(
+  'with %j, a test that ends at the first right result does not survive a redelivery',
+  async (options) => {
+    await using cluster = await startCluster({ topics });
 
-  const exploring = cluster.explore(ownClientTest(cluster, { hasBug: true, wait() {} }), { ...options, fault: 'redelivery:orders-0@0' });
+    const exploring = cluster.explore(ownClientTest(cluster, { hasBug: true, wait() {} }), { ...options, fault: 'redelivery:orders-0@0' });
 
-  await expect(exploring).rejects.toMatchObject({
-    verdict: 'not-judged',
-    message: expect.stringMatching(
-      /Not judged: redelivery:orders-0@0 .* add: await cluster\.(waitFor\.lag\('relay', 0\)|records\('orders'\))/,
-    ),
-  });
-});
+    await expect(exploring).rejects.toMatchObject({
+      verdict: 'not-judged',
+      message: expect.stringMatching(
+        /Not judged: redelivery:orders-0@0 .* add: await cluster\.(waitFor\.lag\('relay', 0\)|records\('orders'\))/,
+      ),
+    });
+  },
+);
 
 test('a test with its own producer gets the same faults as with produce, and the advised line finds its bug', async () => {
   await using cluster = await startCluster({ topics });

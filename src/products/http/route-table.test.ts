@@ -105,17 +105,17 @@ describe('limits of all routes', () => {
       ],
     },
     { isActive: false, expected: [] },
-  ])('only bodies with records count towards the byte-rate quotas, and only if quotas are active (active: $isActive)', async ({
-    isActive,
-    expected,
-  }) => {
-    const counted = start({ isActive });
+  ])(
+    'only bodies with records count towards the byte-rate quotas, and only if quotas are active (active: $isActive)',
+    async ({ isActive, expected }) => {
+      const counted = start({ isActive });
 
-    await produce('test');
-    for (const url of ['/consume?topic=test&partition=0&offset=0', '/metadata']) await listener.inject(url);
+      await produce('test');
+      for (const url of ['/consume?topic=test&partition=0&offset=0', '/metadata']) await listener.inject(url);
 
-    expect(counted).toEqual(expected);
-  });
+      expect(counted).toEqual(expected);
+    },
+  );
 
   test('every route with a body rejects JSON with too many values, and releases its memory', async () => {
     const memory = new MemoryBudget(2 ** 29);

@@ -182,12 +182,12 @@ test.each([
   await expect(read(content)).rejects.toThrow(message);
 });
 
-test.each([
-  '/dev/stdin',
-  '/dev/fd/63',
-])('the pipe %s is refused as an init file, because the brokers that `up` starts could not read it again', async (file) => {
-  await expect(readInitFile(file, { disk: memoryDisk(), environment: {} })).rejects.toThrow('cannot be a pipe');
-});
+test.each(['/dev/stdin', '/dev/fd/63'])(
+  'the pipe %s is refused as an init file, because the brokers that `up` starts could not read it again',
+  async (file) => {
+    await expect(readInitFile(file, { disk: memoryDisk(), environment: {} })).rejects.toThrow('cannot be a pipe');
+  },
+);
 
 test('seed records may have comments, quotes and dates', async () => {
   const records = '      - value: "0x1 #5" #a\n        timestamp: 2126-11-25 08:30:00\n      - value: b # c\n      #- value: d\n';

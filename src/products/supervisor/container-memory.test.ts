@@ -41,12 +41,11 @@ test.each([
   { configured: 128, own: '', expected: '--max-old-space-size=64 --max-semi-space-size=2' },
   { configured: undefined, own: '--max_semi_space_size=1', expected: '--max_semi_space_size=1 --max-old-space-size=128' },
   { configured: undefined, own: '--max-old-space-size=900 --max-semi-space-size=4', expected: undefined },
-])('in a 256 MiB container, memory.max.bytes of $configured MiB and NODE_OPTIONS $own result in the options $expected', ({
-  configured,
-  own,
-  expected,
-}) => {
-  vi.stubEnv('NODE_OPTIONS', own);
+])(
+  'in a 256 MiB container, memory.max.bytes of $configured MiB and NODE_OPTIONS $own result in the options $expected',
+  ({ configured, own, expected }) => {
+    vi.stubEnv('NODE_OPTIONS', own);
 
-  expect(heapLimitEnvironment(propertiesWith(configured), 256 * MiB)?.NODE_OPTIONS).toBe(expected);
-});
+    expect(heapLimitEnvironment(propertiesWith(configured), 256 * MiB)?.NODE_OPTIONS).toBe(expected);
+  },
+);

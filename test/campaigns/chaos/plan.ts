@@ -43,7 +43,7 @@ export function planFaults(options: { seed: number; totalMs: number; kinds: read
   const shortest = Math.min(10_000, options.totalMs / 6);
   const periods: Period[] = [];
   let kinds: FaultKind[] = [];
-  for (let at = Math.min(3_000, shortest); at < end; ) {
+  for (let at = Math.min(3_000, shortest); at < end;) {
     const lengthMs = Math.min(Math.round(shortest + random.below(Math.ceil(shortest))), end - at);
     if (lengthMs < 2_000) break;
     // The first period always has a fault, so that even the shortest run has one.

@@ -5,15 +5,19 @@ import { checkCrashPoints } from './run.ts';
 import { DiskContent } from './trace.ts';
 
 describe('recovery restores all logs after a power failure (S1, S2, S4, S8, S9, S11)', () => {
-  test.each([1, 2])('recovery restores correct logs after a power failure at sampled moments of random run %i', {
-    timeout: 120_000,
-  }, async (seed) => {
-    const result = await checkCrashPoints(seed, { stride: 6007, offset: seed });
+  test.each([1, 2])(
+    'recovery restores correct logs after a power failure at sampled moments of random run %i',
+    {
+      timeout: 120_000,
+    },
+    async (seed) => {
+      const result = await checkCrashPoints(seed, { stride: 6007, offset: seed });
 
-    expect(result.wrong).toEqual([]);
-    expect(result.operations).toBeGreaterThan(1000);
-    expect(result.checked).toBeGreaterThan(75);
-  });
+      expect(result.wrong).toEqual([]);
+      expect(result.operations).toBeGreaterThan(1000);
+      expect(result.checked).toBeGreaterThan(75);
+    },
+  );
 });
 
 describe('the crash-point checks detect a disk that loses fsynced data', () => {

@@ -95,7 +95,7 @@ export class Expectations {
   /** Call this when batches were appended, or are about to be appended. */
   appending(name: string, bytes: Buffer): void {
     const { history } = this.newest(name);
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const batch = new RecordBatch(bytes, at);
       const { baseOffset, lastOffset, sizeInBytes } = batch;
       assert.equal(baseOffset, endOffsetOf(history, history.batches.length));

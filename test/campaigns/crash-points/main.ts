@@ -52,7 +52,7 @@ function number(name: string, text: string): number {
 async function work({ seed, ...share }: { seed: number; stride: number; offset: number }): Promise<void> {
   const onProgress = (soFar: CrashPointsResult) => void process.send!({ result: soFar, isLast: false });
   const result = await checkCrashPoints(seed, share, { onProgress });
-  process.send!({ result, isLast: true }, () => process.disconnect());
+  process.send!({ result, isLast: true }, () => process.disconnect!());
 }
 
 async function checkAll(): Promise<number> {

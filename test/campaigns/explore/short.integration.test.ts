@@ -20,7 +20,9 @@ const check = async (attempt: Attempt) => checkVerdict(attempt, await exploreInN
 test.concurrent('a correct relay survives all faults', () => check({ example: findExample('kafkajs', 'relay'), hasBug: false }));
 
 test.concurrent.each(pairs)('the fault $bug.0 reveals the bug of the example service $service', (example) =>
-  check({ example, hasBug: true, fault: example.bug![0] }));
+  check({ example, hasBug: true, fault: example.bug![0] }),
+);
 
 test.concurrent.each(pairs)('the bug-free version of $service survives the fault', (example) =>
-  check({ example, hasBug: false, fault: example.twinFault ?? example.bug![0] }));
+  check({ example, hasBug: false, fault: example.twinFault ?? example.bug![0] }),
+);

@@ -86,7 +86,7 @@ export function followWithCurl(brokers: readonly string[], history: History): Fo
   const lines = new LineReader();
   const buffer = Buffer.alloc(1024 * 1024);
   const timer = setInterval(() => {
-    for (let bytes = 1; bytes > 0; ) {
+    for (let bytes = 1; bytes > 0;) {
       bytes = readSync(file, buffer);
       for (const line of lines.read(buffer.subarray(0, bytes))) addLine(line, follower);
     }

@@ -78,7 +78,7 @@ export class FuzzRun {
   async run(): Promise<void> {
     const { from, shrinkMinutes } = this.#options;
     try {
-      for (let next = from; this.#hasTime(); ) next = await this.#useOneCluster(next);
+      for (let next = from; this.#hasTime();) next = await this.#useOneCluster(next);
     } catch (error) {
       // Ctrl-C in a terminal also stops the brokers.
       if (!this.#isAborted) throw error;

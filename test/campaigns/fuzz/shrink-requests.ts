@@ -17,7 +17,7 @@ export async function shrinkRequests(requests: readonly FuzzRequest[], reproduce
   let best = await removeRequests(requests, reproduce);
   for (let index = 0; index < best.length; index++) {
     const replace = (request: FuzzRequest) => best.map((other, at) => (at === index ? request : other));
-    for (let isSmaller = true; isSmaller; ) {
+    for (let isSmaller = true; isSmaller;) {
       isSmaller = false;
       for (const smaller of smallerValues(best[index] as unknown as Value)) {
         const candidate = replace(smaller as unknown as FuzzRequest);
@@ -34,7 +34,7 @@ export async function shrinkRequests(requests: readonly FuzzRequest[], reproduce
 /** Removes unneeded requests with Zeller's ddmin algorithm. */
 async function removeRequests(requests: readonly FuzzRequest[], reproduce: Reproduce): Promise<readonly FuzzRequest[]> {
   let best = requests;
-  for (let parts = 2; best.length > 1; ) {
+  for (let parts = 2; best.length > 1;) {
     const size = Math.ceil(best.length / parts);
     let smaller: readonly FuzzRequest[] | undefined;
     for (let from = 0; from < best.length && smaller === undefined; from += size) {

@@ -129,7 +129,7 @@ export async function* batchesOf(
   leader: number,
 ): AsyncGenerator<RecordBatch, void> {
   const [start, end] = await offsetsOf(cluster, topic, partition, leader);
-  for (let offset = start; offset < end; ) {
+  for (let offset = start; offset < end;) {
     const position = { topic: topic.name, topicId: topic.id, partition, offset, leaderEpoch: -1 };
     const outcome = await readPartition(cluster, position, { isolation: 'read_uncommitted', maxBytes: 2 ** 22 });
     if (outcome.type === 'gap') throw new KafkaError('OFFSET_OUT_OF_RANGE', `cannot fetch ${topic.name}-${partition}`);

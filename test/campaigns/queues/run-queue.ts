@@ -52,7 +52,7 @@ export async function runQueue({ broker, records, workers, partitions, chances }
   });
   await Promise.all(
     indexes.map(async (index) => {
-      for (let sent = 0; sent < perPartition; ) {
+      for (let sent = 0; sent < perPartition;) {
         const topicData = [{ name: topic, topicId, partitionData: [{ index, records: batch }] }];
         const request = { transactionalId: null, acks: -1, timeoutMs: 30_000, topicData };
         const { responses } = await client.send(broker, produce, request, { channel: `produce ${index}` });

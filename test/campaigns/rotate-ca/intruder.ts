@@ -70,7 +70,7 @@ export class Intruder {
     const spy = { name: `the Fetch requests for ${topic} with the old certificate of broker ${id}`, received: '', isShutOut: false };
     const client = this.#connectAs(id);
     const follow = async () => {
-      for (const position = { fetchOffset: 0n, currentLeaderEpoch: -1, lastFetchedEpoch: -1 }; ; ) {
+      for (const position = { fetchOffset: 0n, currentLeaderEpoch: -1, lastFetchedEpoch: -1 }; ;) {
         const partitions = [{ partition: 0, partitionMaxBytes: 1 << 20, ...position }];
         const request = { replicaId, maxWaitMs: timeoutMs, minBytes: 1, topics: [{ topic, partitions }], forgottenTopicsData: [] };
         const { responses } = await client.send(this.#cluster.address(target), fetch, request, { maxVersion: 12 });

@@ -238,7 +238,7 @@ function notePeakMemory(id: number): void {
 
 /** Never resolves. @throws if the campaign stalls */
 async function reportProgress(): Promise<never> {
-  for (let last = { line: '', at: performance.now() }; ; ) {
+  for (let last = { line: '', at: performance.now() }; ;) {
     await sleep(10_000);
     const amounts = [{ name: 'written', checksums: written }, ...readings].map(
       ({ name, checksums }) => `${name} ${megabytes(checksums.bytes)}`,

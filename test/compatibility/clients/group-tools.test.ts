@@ -127,22 +127,26 @@ describe.runIf(thirdParty.kafkaTools !== undefined)('kafka-consumer-groups with 
     { how: `--to-datetime ${formatTime(firstTimestamp + 4500)}`, to: [5, 5, 5] },
     { how: '--by-duration P10000D', to: [0, 0, 0] },
     { how: '--by-duration PT0S', to: [20, 20, 20] },
-  ])('kafka-consumer-groups --reset-offsets $how changes nothing with --dry-run, and resets the three partitions to $to with --execute', {
-    timeout: 60_000,
-  }, async ({ how, to }) => {
-    known ??= await prepare('reset');
-    const { topic, group } = known;
-    await setOffsets(group, topic, 10);
-    const reset = ['--reset-offsets', '--group', group, '--topic', topic, ...how.split(' ')];
+  ])(
+    'kafka-consumer-groups --reset-offsets $how changes nothing with --dry-run, and resets the three partitions to $to with --execute',
+    {
+      timeout: 60_000,
+    },
+    async ({ how, to }) => {
+      known ??= await prepare('reset');
+      const { topic, group } = known;
+      await setOffsets(group, topic, 10);
+      const reset = ['--reset-offsets', '--group', group, '--topic', topic, ...how.split(' ')];
 
-    const planned = rows(await tool(...reset, '--dry-run'));
-    const before = await offsetsOf(group, topic);
-    await tool(...reset, '--execute');
+      const planned = rows(await tool(...reset, '--dry-run'));
+      const before = await offsetsOf(group, topic);
+      await tool(...reset, '--execute');
 
-    expect(planned.filter(([of]) => of === group).map((row) => Number(row[3]))).toEqual(to);
-    expect(before).toEqual([10, 10, 10]);
-    expect(await offsetsOf(group, topic)).toEqual(to);
-  });
+      expect(planned.filter(([of]) => of === group).map((row) => Number(row[3]))).toEqual(to);
+      expect(before).toEqual([10, 10, 10]);
+      expect(await offsetsOf(group, topic)).toEqual(to);
+    },
+  );
 
   test('kafka-consumer-groups --reset-offsets accepts individual partitions, all topics, several groups, or a file with exported offsets', {
     timeout: 60_000,

@@ -133,31 +133,32 @@ async function platformaticMember(name: string, groupId: string, topic: string, 
   return { stop };
 }
 
-test.each([
-  'classic',
-  'consumer',
-] as const)('G9: @platformatic/kafka members with the %s protocol read a whole topic together, and continue from their committed offsets', {
-  timeout: 90_000,
-}, async (protocol) => {
-  const topic = await cluster.createTopic(`group-platformatic-${protocol}`, partitions);
-  const groupId = `${topic}-readers`;
-  const seen = new ReceivedRecords();
-  await write(topic, 0, 600);
+test.each(['classic', 'consumer'] as const)(
+  'G9: @platformatic/kafka members with the %s protocol read a whole topic together, and continue from their committed offsets',
+  {
+    timeout: 90_000,
+  },
+  async (protocol) => {
+    const topic = await cluster.createTopic(`group-platformatic-${protocol}`, partitions);
+    const groupId = `${topic}-readers`;
+    const seen = new ReceivedRecords();
+    await write(topic, 0, 600);
 
-  const members = await Promise.all(['a', 'b', 'c'].map((name) => platformaticMember(name, groupId, topic, seen, protocol)));
-  await until(() => seen.missing(600).length === 0);
-  await members[0]!.stop();
-  await write(topic, 600, 600);
-  await until(() => seen.missing(1200).length === 0);
-  await until(async () => (await fetchCommittedOffsets(groupId, topic)) === 1200);
-  await Promise.all(members.slice(1).map(({ stop }) => stop()));
+    const members = await Promise.all(['a', 'b', 'c'].map((name) => platformaticMember(name, groupId, topic, seen, protocol)));
+    await until(() => seen.missing(600).length === 0);
+    await members[0]!.stop();
+    await write(topic, 600, 600);
+    await until(() => seen.missing(1200).length === 0);
+    await until(async () => (await fetchCommittedOffsets(groupId, topic)) === 1200);
+    await Promise.all(members.slice(1).map(({ stop }) => stop()));
 
-  const late = new ReceivedRecords();
-  const continued = await platformaticMember('d', groupId, topic, late, protocol);
-  await write(topic, 1200, 12);
-  await until(() => late.missing(1212).length === 1200);
-  await continued.stop();
-});
+    const late = new ReceivedRecords();
+    const continued = await platformaticMember('d', groupId, topic, late, protocol);
+    await write(topic, 1200, 12);
+    await until(() => late.missing(1212).length === 1200);
+    await continued.stop();
+  },
+);
 
 test("G1, G9: this project's consume --group shares the partitions with a kafkajs member, which keeps reading", {
   timeout: 120_000,

@@ -71,72 +71,69 @@ function expectedRecords(partition: number, codec: string): Read[] {
   }));
 }
 
-test.each([
-  'none',
-  'gzip',
-  'snappy',
-  'lz4',
-  'zstd',
-] as const)('@platformatic/kafka writes to each partition with compression "%s" and reads the records back', async (codec) => {
-  const topic = await cluster.createTopic(`platformatic-${codec}`, partitions);
-  const producer = new Producer({
-    clientId: 'writer',
-    bootstrapBrokers: cluster.bootstrap.split(','),
-    serializers: stringSerializers,
-    idempotent: true,
-    acks: -1,
-  });
+test.each(['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const)(
+  '@platformatic/kafka writes to each partition with compression "%s" and reads the records back',
+  async (codec) => {
+    const topic = await cluster.createTopic(`platformatic-${codec}`, partitions);
+    const producer = new Producer({
+      clientId: 'writer',
+      bootstrapBrokers: cluster.bootstrap.split(','),
+      serializers: stringSerializers,
+      idempotent: true,
+      acks: -1,
+    });
 
-  for (let partition = 0; partition < partitions; partition++) {
-    const messages = expectedRecords(partition, codec).map(({ key, value }) => ({
-      topic,
-      partition,
-      key: key!,
-      value: value!,
-      headers: { codec },
-    }));
-    await producer.send({ messages: messages.slice(0, 100), compression: codec });
-    await producer.send({ messages: messages.slice(100), compression: codec });
-  }
-  await producer.close();
+    for (let partition = 0; partition < partitions; partition++) {
+      const messages = expectedRecords(partition, codec).map(({ key, value }) => ({
+        topic,
+        partition,
+        key: key!,
+        value: value!,
+        headers: { codec },
+      }));
+      await producer.send({ messages: messages.slice(0, 100), compression: codec });
+      await producer.send({ messages: messages.slice(100), compression: codec });
+    }
+    await producer.close();
 
-  for (let partition = 0; partition < partitions; partition++) {
-    expect(await readWithPlatformatic(topic, partition)).toEqual(expectedRecords(partition, codec));
-  }
-});
+    for (let partition = 0; partition < partitions; partition++) {
+      expect(await readWithPlatformatic(topic, partition)).toEqual(expectedRecords(partition, codec));
+    }
+  },
+);
 
 test.each([
   { codec: 'none', compression: kafkajs.CompressionTypes.None },
   { codec: 'gzip', compression: kafkajs.CompressionTypes.GZIP },
-])('kafkajs writes with compression "$codec" and gets the right offsets, and each partition returns its records', async ({
-  codec,
-  compression,
-}) => {
-  const topic = await cluster.createTopic(`kafkajs-${codec}`, partitions);
-  const kafka = new kafkajs.Kafka({ brokers: cluster.bootstrap.split(','), logLevel: kafkajs.logLevel.ERROR });
-  const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 });
-  const admin = kafka.admin();
-  await Promise.all([producer.connect(), admin.connect()]);
+])(
+  'kafkajs writes with compression "$codec" and gets the right offsets, and each partition returns its records',
+  async ({ codec, compression }) => {
+    const topic = await cluster.createTopic(`kafkajs-${codec}`, partitions);
+    const kafka = new kafkajs.Kafka({ brokers: cluster.bootstrap.split(','), logLevel: kafkajs.logLevel.ERROR });
+    const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 });
+    const admin = kafka.admin();
+    await Promise.all([producer.connect(), admin.connect()]);
 
-  for (let partition = 0; partition < partitions; partition++) {
-    const messages = expectedRecords(partition, codec).map(({ key, value }) => ({
-      partition,
-      key: key!,
-      value: value!,
-      headers: { codec },
-    }));
-    const [first] = await producer.send({ topic, messages: messages.slice(0, 100), compression, acks: -1 });
-    const [second] = await producer.send({ topic, messages: messages.slice(100), compression, acks: -1 });
-    expect([first?.baseOffset, second?.baseOffset]).toEqual(['0', '100']);
-  }
-  const offsets = await admin.fetchTopicOffsets(topic);
-  await Promise.all([producer.disconnect(), admin.disconnect()]);
+    for (let partition = 0; partition < partitions; partition++) {
+      const messages = expectedRecords(partition, codec).map(({ key, value }) => ({
+        partition,
+        key: key!,
+        value: value!,
+        headers: { codec },
+      }));
+      const [first] = await producer.send({ topic, messages: messages.slice(0, 100), compression, acks: -1 });
+      const [second] = await producer.send({ topic, messages: messages.slice(100), compression, acks: -1 });
+      expect([first?.baseOffset, second?.baseOffset]).toEqual(['0', '100']);
+    }
+    const offsets = await admin.fetchTopicOffsets(topic);
+    await Promise.all([producer.disconnect(), admin.disconnect()]);
 
-  expect(offsets.map(({ low, high }) => [low, high])).toEqual(Array(partitions).fill(['0', String(count)]));
-  for (let partition = 0; partition < partitions; partition++) {
-    expect(await readWithPlatformatic(topic, partition)).toEqual(expectedRecords(partition, codec));
-  }
-});
+    expect(offsets.map(({ low, high }) => [low, high])).toEqual(Array(partitions).fill(['0', String(count)]));
+    for (let partition = 0; partition < partitions; partition++) {
+      expect(await readWithPlatformatic(topic, partition)).toEqual(expectedRecords(partition, codec));
+    }
+  },
+);
 
 test.runIf(process.env['CLIENTS_BOOTSTRAP'] === undefined)(
   'records that a Kafka client has written can be read over HTTP from any broker',

@@ -39,16 +39,20 @@ describe('writing and reading with clients in other languages', () => {
   }
 
   for (const { client, command, before } of programs) {
-    test.each(codecs)(`${client} writes to each partition with compression.type=%s and reads the records back`, {
-      timeout: 90_000,
-    }, async (codec) => {
-      const topic = await cluster.createTopic(`${client}-${codec}`, partitions);
+    test.each(codecs)(
+      `${client} writes to each partition with compression.type=%s and reads the records back`,
+      {
+        timeout: 90_000,
+      },
+      async (codec) => {
+        const topic = await cluster.createTopic(`${client}-${codec}`, partitions);
 
-      const printed = await runSuccessfully(command, [...before, cluster.bootstrap, topic, String(partitions), codec, String(count)]);
+        const printed = await runSuccessfully(command, [...before, cluster.bootstrap, topic, String(partitions), codec, String(count)]);
 
-      expect(printed.trim()).toBe(`ok ${codec} ${partitions * count}`);
-      await expectCompressed(topic, codec);
-    });
+        expect(printed.trim()).toBe(`ok ${codec} ${partitions * count}`);
+        await expectCompressed(topic, codec);
+      },
+    );
   }
 
   test.runIf(thirdParty.kcat !== undefined).each(codecs)(

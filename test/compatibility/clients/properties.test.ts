@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { InvalidTextError, parseProperties } from '#text';
 import { javaProgram, onlyInstalled } from './programs.ts';
@@ -31,7 +31,7 @@ const pieces = [
 /** Java makes an empty name of a last line with only a backslash, and allows a line break inside an escape. We skip the first, and refuse the second. */
 const knownDifferences = /(^|[\r\n])[ \t\f]*\\[\r\n]$|\\u[\da-f]{0,3}\\[\r\n]/;
 const texts = fc.string({ unit: fc.constantFrom(...pieces), maxLength: 20, size: 'max' }).filter((text) => !knownDifferences.test(text));
-const files = fc.sample(texts, { seed: 1, numRuns: 20_000 });
+const files = await fc.sample(texts, { seed: 1, numRuns: 20_000 });
 
 function parseOurs(text: string) {
   try {

@@ -77,7 +77,7 @@ async function sendRequestAfter(change: 'the user was removed' | 'the password w
 async function logIn(side: Side, mechanism: string, exchange: SaslExchange): Promise<boolean> {
   side.close();
   await side.ask(saslHandshake, 1, { mechanism });
-  for (let authBytes = await exchange.next(undefined); authBytes !== undefined; ) {
+  for (let authBytes = await exchange.next(undefined); authBytes !== undefined;) {
     const response = await side.ask(saslAuthenticate, 2, { authBytes });
     if (typeof response === 'string' || response.errorCode !== 'NONE') return false;
     authBytes = await exchange.next(response.authBytes);

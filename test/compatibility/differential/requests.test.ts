@@ -41,9 +41,13 @@ describe.runIf(thirdParty.kafkaTools !== undefined)('comparing the responses of 
     { about: 'transactional offsets, reassignments, elections and replaced configs', cases: lessCommonCases },
     { about: 'features, log directories and client metrics', cases: administrationCases },
     { about: 'groups after a downgrade', cases: groupFeatureCases },
-  ])('both brokers return the same responses to requests about $about, except for documented differences', async ({ cases }) => {
-    expect(await runCases(cases, both.ports, check)).toEqual([]);
-  }, 180_000);
+  ])(
+    'both brokers return the same responses to requests about $about, except for documented differences',
+    async ({ cases }) => {
+      expect(await runCases(cases, both.ports, check)).toEqual([]);
+    },
+    180_000,
+  );
 
   test('our broker supports every version of every API that Apache Kafka lists', async () => {
     const [ours, kafka] = [await listApis(both.ports.ours), await listApis(both.ports.kafka)];

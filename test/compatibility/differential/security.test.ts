@@ -54,9 +54,13 @@ describe.runIf(thirdParty.kafkaTools !== undefined)('comparing our broker and Ap
     { about: 'client quotas', cases: quotaCases },
     { about: 'delegation tokens', cases: delegationTokenCases },
     { about: 'a running broker', cases: unregistrationCases },
-  ])('both brokers return the same responses to requests about $about, except for documented differences', async ({ cases }) => {
-    expect(await runCases(cases, both.ports, check)).toEqual([]);
-  }, 180_000);
+  ])(
+    'both brokers return the same responses to requests about $about, except for documented differences',
+    async ({ cases }) => {
+      expect(await runCases(cases, both.ports, check)).toEqual([]);
+    },
+    180_000,
+  );
 
   test('every documented difference was observed, and our broker is stricter than Kafka only for data safety or security', () => {
     expect(check.findWrongRows()).toEqual([]);

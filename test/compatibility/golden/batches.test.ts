@@ -68,15 +68,16 @@ const compressed = all.flatMap(({ file, bytes }) =>
   [...batchesIn(bytes)].filter((batch) => batch.compression !== 'none').map((batch) => ({ file, at: batch.baseOffset, batch })),
 );
 
-test.each(compressed)('the compressed batch with base offset $at in $file has the same records after it was decoded and encoded again', ({
-  batch,
-}) => {
-  const again = new RecordBatch(encodeAgain(batch));
+test.each(compressed)(
+  'the compressed batch with base offset $at in $file has the same records after it was decoded and encoded again',
+  ({ batch }) => {
+    const again = new RecordBatch(encodeAgain(batch));
 
-  expect([...again.records()]).toEqual([...batch.records()]);
-  expect(again.deleteHorizonMs).toBe(batch.deleteHorizonMs);
-  expect(again.lastOffset).toBe(batch.lastOffset);
-});
+    expect([...again.records()]).toEqual([...batch.records()]);
+    expect(again.deleteHorizonMs).toBe(batch.deleteHorizonMs);
+    expect(again.lastOffset).toBe(batch.lastOffset);
+  },
+);
 
 test('control records of the Raft log are decoded to their types', () => {
   const types = [...batchesIn(golden('batches-raft-control.json').bytes)].flatMap((batch) =>

@@ -84,14 +84,15 @@ function withoutLength(frame: Buffer[]): Buffer {
 }
 
 describe.each(['request', 'response', 'metadata record', 'stored'] as const)('%s messages that Kafka has encoded', (kind) => {
-  test.each(
-    golden.filter((one) => one.kind === kind),
-  )('a $filling $name of version $version from Kafka is decoded to the expected value, and encoded to the same bytes', (one) => {
-    const { message, value, encoded } = decoders[kind](one);
+  test.each(golden.filter((one) => one.kind === kind))(
+    'a $filling $name of version $version from Kafka is decoded to the expected value, and encoded to the same bytes',
+    (one) => {
+      const { message, value, encoded } = decoders[kind](one);
 
-    expect(withRecordsAsSizes(message.fields, value as Record<string, unknown>)).toEqual(expectedValue(message.fields, one.json));
-    expect(encoded.toString('hex')).toBe(one.bytes.toString('hex'));
-  });
+      expect(withRecordsAsSizes(message.fields, value as Record<string, unknown>)).toEqual(expectedValue(message.fields, one.json));
+      expect(encoded.toString('hex')).toBe(one.bytes.toString('hex'));
+    },
+  );
 });
 
 test('messages.json contains every message of the protocol in its lowest and its highest version', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { allApis, errorNames, includesVersion, type Message } from '#protocol';
 import { requestHeader, responseHeader } from '#protocol/frames/headers.ts';
 import { defaultOf } from '#protocol/schema/defaults.ts';

@@ -42,24 +42,24 @@ afterEach(() => connection.close());
  */
 const destructive: ReadonlySet<string> = new Set(['DeleteTopics', 'UnregisterBroker', 'BrokerRegistration']);
 
-test.each(cases)('a $name request of any advertised version gets a response, whether its topic and group exist or not', async ({
-  name,
-  handler,
-}) => {
-  for (const version of supportedVersionsOf(handler)) {
-    for (const ids of destructive.has(name) ? [nonexistentIds] : [nonexistentIds, existingIds]) {
-      const request = typicalRequest(handler.api, version, { ...ids, group: `${ids.group}-${version}` });
-      connection.send(...encodeRequest(handler.api, version, { correlationId: 1, clientId: 'test' }, request));
+test.each(cases)(
+  'a $name request of any advertised version gets a response, whether its topic and group exist or not',
+  async ({ name, handler }) => {
+    for (const version of supportedVersionsOf(handler)) {
+      for (const ids of destructive.has(name) ? [nonexistentIds] : [nonexistentIds, existingIds]) {
+        const request = typicalRequest(handler.api, version, { ...ids, group: `${ids.group}-${version}` });
+        connection.send(...encodeRequest(handler.api, version, { correlationId: 1, clientId: 'test' }, request));
 
-      const frame = await connection.next();
+        const frame = await connection.next();
 
-      if (frame === 'closed')
-        throw new Error(`the broker closed the connection after a request of version ${version} for topic ${ids.topic}`);
-      const response = JSON.stringify(decodeResponse(handler.api, version, frame).response, jsonValue);
-      expect(response, `version ${version} about ${ids.topic}`).not.toContain('UNKNOWN_SERVER_ERROR');
+        if (frame === 'closed')
+          throw new Error(`the broker closed the connection after a request of version ${version} for topic ${ids.topic}`);
+        const response = JSON.stringify(decodeResponse(handler.api, version, frame).response, jsonValue);
+        expect(response, `version ${version} about ${ids.topic}`).not.toContain('UNKNOWN_SERVER_ERROR');
+      }
     }
-  }
-});
+  },
+);
 
 test.each(cases)('a $name response of any advertised version can contain any error code', ({ handler }) => {
   for (const version of supportedVersionsOf(handler)) {

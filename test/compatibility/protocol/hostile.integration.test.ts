@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodeMessage, decodeRequest, encodeMessage, type Message, ProtocolError } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
@@ -27,10 +27,9 @@ function failureOf(message: Message, version: number, bytes: Buffer): unknown {
   }
 }
 
-describe.each(cases)('decoding of invalid $name messages, version $version', ({ message, version }) => {
-  const whole = fc
-    .sample(valuesOf(message, version, shortStrings), { numRuns: 2, seed: 7 })
-    .map((value) => encodeMessage(message, version, value));
+describe.each(cases)('decoding of invalid $name messages, version $version', async ({ message, version }) => {
+  const values = await fc.sample(valuesOf(message, version, shortStrings), { numRuns: 2, seed: 7 });
+  const whole = values.map((value) => encodeMessage(message, version, value));
 
   test('a message that is truncated at any byte is rejected', () => {
     for (const bytes of whole) {
@@ -57,8 +56,8 @@ describe.each(cases)('decoding of invalid $name messages, version $version', ({ 
   });
 });
 
-test('random bytes are either decoded or rejected with a ProtocolError', () => {
-  fc.assert(
+test('random bytes are either decoded or rejected with a ProtocolError', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...cases), fc.uint8Array({ maxLength: 60 }), ({ message, version }, bytes) => {
       const failure = failureOf(message, version, Buffer.from(bytes));
 

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeMessage, encodeMessage } from '#protocol';
 import { Writer } from '#protocol/schema/index.ts';
@@ -7,8 +7,8 @@ import { everyMessage, valuesOf, versionsOf } from './arbitrary.ts';
 
 const cases = everyMessage.flatMap((message) => versionsOf(message).map((version) => ({ name: message.name, message, version })));
 
-test.each(cases)('decoding a $name message of version $version returns the value that was encoded', ({ message, version }) => {
-  fc.assert(
+test.each(cases)('decoding a $name message of version $version returns the value that was encoded', async ({ message, version }) => {
+  await fc.assert(
     fc.property(valuesOf(message, version), (value) => {
       const decoded = decodeMessage(message, version, encodeMessage(message, version, value));
 
@@ -19,9 +19,9 @@ test.each(cases)('decoding a $name message of version $version returns the value
   );
 });
 
-test('encoding a message in steps creates the same bytes as encoding it at once', () => {
+test('encoding a message in steps creates the same bytes as encoding it at once', async () => {
   for (const { message, version } of cases) {
-    fc.assert(
+    await fc.assert(
       fc.property(valuesOf(message, version), (value) => {
         const writer = new Writer();
         for (const _ of message.encodeInSteps(version, writer, value));

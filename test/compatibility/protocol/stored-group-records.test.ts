@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type GroupRecord, groupRecordCodec } from '#coordinators/group/records.ts';
 import { TestCoordinator } from '#coordinators/group/testing.ts';
@@ -41,8 +41,8 @@ const consumerRecords = fc.array(
   ),
 );
 
-test('the group coordinator loads and serves a group whose records have arbitrary valid values', () => {
-  fc.assert(
+test('the group coordinator loads and serves a group whose records have arbitrary valid values', async () => {
+  await fc.assert(
     fc.property(fc.oneof(classicRecords, consumerRecords), (records) => {
       const log = records.map((record) => ({ ...groupRecordCodec.encode(record), producerId: -1n }));
       const coordinator = new TestCoordinator({ log });

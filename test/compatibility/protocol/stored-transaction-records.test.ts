@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'vitest';
 import { transactionRecordCodec } from '#coordinators/transaction/records.ts';
 import { TestCoordinator, transactionalId } from '#coordinators/transaction/testing.ts';
@@ -8,8 +8,8 @@ import { valuesOf } from './arbitrary.ts';
 
 const valueVersion = 1;
 
-test('the transaction coordinator loads and serves a transactional id whose record has arbitrary valid values', () => {
-  fc.assert(
+test('the transaction coordinator loads and serves a transactional id whose record has arbitrary valid values', async () => {
+  await fc.assert(
     fc.property(valuesOf(transactionLogValue, valueVersion), fc.nat({ max: 7 }), (value, transactionStatus) => {
       const stored = { ...(value as TransactionLogValueInput), transactionStatus };
       const record = transactionRecordCodec.decode(

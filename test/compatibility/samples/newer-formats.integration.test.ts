@@ -87,16 +87,16 @@ test('an embedded cluster rejects a snapshot whose data or manifest has a newer 
   await expect(startCluster({ fromSnapshot })).rejects.toThrow('the snapshot has format 999');
 });
 
-test.each([
-  'restore --count=1',
-  'up --count=1',
-])('`%s` refuses a bucket whose latest entry has a newer format, and changes nothing', async (command) => {
-  const { directory, flags } = await unpackNewerBucket();
-  const before = readFiles(directory);
+test.each(['restore --count=1', 'up --count=1'])(
+  '`%s` refuses a bucket whose latest entry has a newer format, and changes nothing',
+  async (command) => {
+    const { directory, flags } = await unpackNewerBucket();
+    const before = readFiles(directory);
 
-  const result = await runInProcess([...command.split(' '), `--data=${join(dirname(directory), 'data')}`, ...flags]);
+    const result = await runInProcess([...command.split(' '), `--data=${join(dirname(directory), 'data')}`, ...flags]);
 
-  expect(result).toMatchObject({ code: 2, errors: expect.stringContaining('the backup has format version 99') });
-  const objects = (files: typeof before) => [...files].filter(([, bytes]) => bytes !== undefined);
-  expect(objects(readFiles(directory))).toEqual(objects(before));
-});
+    expect(result).toMatchObject({ code: 2, errors: expect.stringContaining('the backup has format version 99') });
+    const objects = (files: typeof before) => [...files].filter(([, bytes]) => bytes !== undefined);
+    expect(objects(readFiles(directory))).toEqual(objects(before));
+  },
+);

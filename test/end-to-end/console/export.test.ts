@@ -5,7 +5,7 @@ import { copyFile, mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { createWriter, readMetadata } from '#client';
@@ -95,7 +95,7 @@ describe.skipIf(!hasChromium)('the export of the web console', { timeout: 600_00
     const page = await browser.open(urlOf('none'), { viewport: { width: 1000, height: 12_000 } });
     const { cluster } = brokers.brokers[0]!;
     let [topics, compared] = [0, 0];
-    const property = fc.asyncProperty(batches, fc.array(filters, { minLength: 5, maxLength: 5 }), async (written, chosen) => {
+    const property = fc.property(batches, fc.array(filters, { minLength: 5, maxLength: 5 }), async (written, chosen) => {
       const name = `random-${topics++}`;
       await api.createTopic({ name, partitions: 3 });
       const topic = (await readMetadata(cluster, [name])).topics.get(name)!;

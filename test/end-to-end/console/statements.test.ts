@@ -216,7 +216,7 @@ describe.skipIf(!hasChromium)('the statements of the console', { timeout: 180_00
     let isStopped = false;
     const watching = [1, 2, 3, 4].map(async (id) => {
       const client = createClient(urlOf(id), { retryTimeoutMs: 0 });
-      for (let last = false; !last; ) {
+      for (let last = false; !last;) {
         last = isStopped;
         problems.push(
           ...(await client.getHealth().then(

@@ -60,19 +60,14 @@ test.each([
   expect((await (await fetch(cluster.url(1, '/list-topics'))).json()) as object).toEqual({ topics: ['test'] });
 });
 
-test.each([
-  '-1',
-  '1e3',
-  '0x10',
-  'one',
-  '',
-  '9223372036854775808',
-  '99999999999999999999999',
-])('GET /consume with the invalid offset "%s" returns 400', async (offset) => {
-  const response = await fetch(cluster.url(1, `/consume?topic=test&partition=0&offset=${offset}`));
+test.each(['-1', '1e3', '0x10', 'one', '', '9223372036854775808', '99999999999999999999999'])(
+  'GET /consume with the invalid offset "%s" returns 400',
+  async (offset) => {
+    const response = await fetch(cluster.url(1, `/consume?topic=test&partition=0&offset=${offset}`));
 
-  expect(response.status).toBe(400);
-});
+    expect(response.status).toBe(400);
+  },
+);
 
 test('GET /consume with the largest possible offset returns 204 or 400, because the log ends before this offset', async () => {
   const response = await fetch(cluster.url(1, '/consume?topic=test&partition=0&offset=9223372036854775807'));

@@ -106,20 +106,22 @@ describe('access to Kafka APIs', () => {
     expect(Object.keys(accessByApi).sort()).toEqual([...forClients].sort());
   });
 
-  test.each(
-    Object.entries(accessByApi).map(([name, { needs }]) => ({ name, needs })),
-  )('a $name request requires exactly these permissions: $needs', async ({ name, needs }) => {
-    const handler = handlers.find(({ api }) => api.name === name)!;
-    const versions = supportedVersionsOf(handler);
-    await grantOnly(needs);
-    for (const version of new Set([versions[0]!, versions.at(-1)!])) {
-      expect(await send(handler, version), `version ${version} with all access`).not.toMatch(denial);
-    }
-    for (const missing of omitting.has(name) ? [] : needs) {
-      await grantOnly(needs.filter((grant) => grant !== missing));
-      expect(await send(handler, versions[0]!), `without ${missing}`).toMatch(denial);
-    }
-  }, 60_000);
+  test.each(Object.entries(accessByApi).map(([name, { needs }]) => ({ name, needs })))(
+    'a $name request requires exactly these permissions: $needs',
+    async ({ name, needs }) => {
+      const handler = handlers.find(({ api }) => api.name === name)!;
+      const versions = supportedVersionsOf(handler);
+      await grantOnly(needs);
+      for (const version of new Set([versions[0]!, versions.at(-1)!])) {
+        expect(await send(handler, version), `version ${version} with all access`).not.toMatch(denial);
+      }
+      for (const missing of omitting.has(name) ? [] : needs) {
+        await grantOnly(needs.filter((grant) => grant !== missing));
+        expect(await send(handler, versions[0]!), `without ${missing}`).toMatch(denial);
+      }
+    },
+    60_000,
+  );
 });
 
 describe('access to HTTP routes', () => {
@@ -170,22 +172,23 @@ describe('access to HTTP routes', () => {
     expect(described.sort()).toEqual(expected.sort());
   });
 
-  test.each(Object.entries(accessByRoute).map(([route, { needs }]) => ({ route, needs })))('$route needs only $needs', async ({
-    route,
-    needs,
-  }) => {
-    await grantOnly(needs);
-    const [method, path] = route.split(' ') as [string, string];
-    const url = cluster.url(0, path.replaceAll(/\{(\w+)\}/g, (_, name: string) => parameters[name] ?? 'orders') + (queries[route] ?? ''));
-    const body = bodies[route] === undefined ? {} : { body: JSON.stringify(bodies[route]) };
+  test.each(Object.entries(accessByRoute).map(([route, { needs }]) => ({ route, needs })))(
+    '$route needs only $needs',
+    async ({ route, needs }) => {
+      await grantOnly(needs);
+      const [method, path] = route.split(' ') as [string, string];
+      const url = cluster.url(0, path.replaceAll(/\{(\w+)\}/g, (_, name: string) => parameters[name] ?? 'orders') + (queries[route] ?? ''));
+      const body = bodies[route] === undefined ? {} : { body: JSON.stringify(bodies[route]) };
 
-    const response = await fetch(url, { method, ...body });
-    const text = await response.text();
+      const response = await fetch(url, { method, ...body });
+      const text = await response.text();
 
-    expect(response.status, text).not.toBe(403);
-    expect(response.status, text).toBeLessThan(500);
-    if (path === '/list-topics') expect(JSON.parse(text)).toEqual({ topics: ['orders'] });
-  }, 60_000);
+      expect(response.status, text).not.toBe(403);
+      expect(response.status, text).toBeLessThan(500);
+      if (path === '/list-topics') expect(JSON.parse(text)).toEqual({ topics: ['orders'] });
+    },
+    60_000,
+  );
 });
 
 describe("access to Confluent's routes", () => {
@@ -200,30 +203,32 @@ describe("access to Confluent's routes", () => {
     expect(Object.keys(accessByRegistryRoute).sort()).toEqual(expected.sort());
   });
 
-  test.each(
-    Object.entries(accessByRegistryRoute).map(([route, { needs }]) => ({ route, needs })),
-  )('the route $route requires exactly the permissions $needs', async ({ route, needs }) => {
-    const [method, path] = route.split(' ') as [string, string];
-    const url = cluster.url(
-      0,
-      path.replaceAll(/\{(\w+)\}/g, (_, name: string) => String(parameters[name] ?? 'orders')),
-    );
-    const body = bodyOf(method, path);
-    const send = async (grants: readonly Grant[]) => {
-      await grantOnly(grants);
-      const response = await fetch(url, { method, body: body && JSON.stringify(body) });
-      return `${response.status} ${await response.text()}`;
-    };
-    const refusal = path.startsWith('/schemas/') ? /^404 .*40403/ : /^\/(subjects|schemas)$/.test(path) ? /^200 \[\]$/ : /^403 .*40301/;
+  test.each(Object.entries(accessByRegistryRoute).map(([route, { needs }]) => ({ route, needs })))(
+    'the route $route requires exactly the permissions $needs',
+    async ({ route, needs }) => {
+      const [method, path] = route.split(' ') as [string, string];
+      const url = cluster.url(
+        0,
+        path.replaceAll(/\{(\w+)\}/g, (_, name: string) => String(parameters[name] ?? 'orders')),
+      );
+      const body = bodyOf(method, path);
+      const send = async (grants: readonly Grant[]) => {
+        await grantOnly(grants);
+        const response = await fetch(url, { method, body: body && JSON.stringify(body) });
+        return `${response.status} ${await response.text()}`;
+      };
+      const refusal = path.startsWith('/schemas/') ? /^404 .*40403/ : /^\/(subjects|schemas)$/.test(path) ? /^200 \[\]$/ : /^403 .*40301/;
 
-    if (needs.length > 0) expect(await send([])).toMatch(refusal);
-    // Reading is not enough for a change.
-    if (needs.some((grant) => !grant.startsWith('describe'))) expect(await send(['read topic', 'describe cluster'])).toMatch(refusal);
-    const allowed = await send(needs);
+      if (needs.length > 0) expect(await send([])).toMatch(refusal);
+      // Reading is not enough for a change.
+      if (needs.some((grant) => !grant.startsWith('describe'))) expect(await send(['read topic', 'describe cluster'])).toMatch(refusal);
+      const allowed = await send(needs);
 
-    // The request before this one has deleted the only version.
-    expect(allowed).toMatch(route === 'DELETE /subjects/{subject}' ? /^(200|404) / : /^20[04] /);
-    if (needs.length > 0) expect(allowed).not.toMatch(refusal);
-    if (route === 'POST /subjects/{subject}/versions') Object.assign(parameters, JSON.parse(allowed.slice(4)));
-  }, 60_000);
+      // The request before this one has deleted the only version.
+      expect(allowed).toMatch(route === 'DELETE /subjects/{subject}' ? /^(200|404) / : /^20[04] /);
+      if (needs.length > 0) expect(allowed).not.toMatch(refusal);
+      if (route === 'POST /subjects/{subject}/versions') Object.assign(parameters, JSON.parse(allowed.slice(4)));
+    },
+    60_000,
+  );
 });

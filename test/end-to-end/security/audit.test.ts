@@ -89,21 +89,22 @@ test('the changes of a Kafka admin are logged once with the user, and the commit
   ]);
 });
 
-test.each([
-  1, 2,
-])('the audit line for a change over HTTP on broker %i names the user, even if another broker executes the change', async (id) => {
-  const auth = 'bob:hunter2';
+test.each([1, 2])(
+  'the audit line for a change over HTTP on broker %i names the user, even if another broker executes the change',
+  async (id) => {
+    const auth = 'bob:hunter2';
 
-  const lines = await linesDuring(async () => {
-    await send(urlOf(id, '/v1/topics'), { method: 'POST', auth }, { name: `http-${id}`, partitions: 2, replicationFactor: 1 });
-    await send(urlOf(id, `/v1/topics/http-${id}/records`), { method: 'DELETE', auth });
-  });
+    const lines = await linesDuring(async () => {
+      await send(urlOf(id, '/v1/topics'), { method: 'POST', auth }, { name: `http-${id}`, partitions: 2, replicationFactor: 1 });
+      await send(urlOf(id, `/v1/topics/http-${id}/records`), { method: 'DELETE', auth });
+    });
 
-  expect(changesOf(lines, 'bob').sort()).toEqual([
-    `create topic http-${id}`,
-    ...[0, 1].map((partition) => `delete the records of http-${id}-${partition} before offset 0`),
-  ]);
-});
+    expect(changesOf(lines, 'bob').sort()).toEqual([
+      `create topic http-${id}`,
+      ...[0, 1].map((partition) => `delete the records of http-${id}-${partition} before offset 0`),
+    ]);
+  },
+);
 
 test('the audit log names the user who aborts a transaction, but does not record the start of a producer', async () => {
   await cluster.createTopics({ ledger: 1 });

@@ -91,9 +91,12 @@ describe('the certificate CN=admin', () => {
     ['SASL_SSL', 'brokers have a login', { ...byName, ...required, ...login('BROKERS', 'PLAIN') }, 'requires a login'],
     ['SASL_SSL', 'a rule gives it the name of a super user with a password', byRule, 'does not belong to a broker'],
     ['SASL_SSL', 'there is no authorizer', {}, 'does not belong to a broker'],
-  ])('the certificate does not identify a broker on an %s listener if %s', async (protocol, _when, settings, error, certificate = admin) => {
-    await expect(assertIdentityWith(certificate, protocol, settings)).rejects.toThrow(error);
-  });
+  ])(
+    'the certificate does not identify a broker on an %s listener if %s',
+    async (protocol, _when, settings, error, certificate = admin) => {
+      await expect(assertIdentityWith(certificate, protocol, settings)).rejects.toThrow(error);
+    },
+  );
 });
 
 test("a PLAINTEXT listener accepts a call-back as proof of a broker's identity only if brokers use this listener", async () => {

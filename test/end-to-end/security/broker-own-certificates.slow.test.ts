@@ -31,14 +31,17 @@ describe.each(listeners)('on $name', ({ protocol, settings, principals }) => {
       { BROKERS: protocol, CONTROLLER: protocol },
       { BROKERS: protocol, CONTROLLER: 'PLAINTEXT' },
       { BROKERS: 'PLAINTEXT', CONTROLLER: protocol },
-    ])('three brokers form a cluster with the inter-broker protocol $BROKERS and the controller protocol $CONTROLLER', async (protocols) => {
-      const superUsers = protocols.BROKERS === protocols.CONTROLLER ? principals : `${principals};User:ANONYMOUS`;
+    ])(
+      'three brokers form a cluster with the inter-broker protocol $BROKERS and the controller protocol $CONTROLLER',
+      async (protocols) => {
+        const superUsers = protocols.BROKERS === protocols.CONTROLLER ? principals : `${principals};User:ANONYMOUS`;
 
-      await expectCluster(3, protocols, (id) => ({
-        ...onlyForTlsListeners(settings(id), protocols),
-        ...(access === 'ACLs' && { ...acls, 'super.users': superUsers }),
-      }));
-    });
+        await expectCluster(3, protocols, (id) => ({
+          ...onlyForTlsListeners(settings(id), protocols),
+          ...(access === 'ACLs' && { ...acls, 'super.users': superUsers }),
+        }));
+      },
+    );
   });
 });
 

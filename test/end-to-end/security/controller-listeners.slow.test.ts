@@ -40,23 +40,27 @@ async function probeUnauthenticated(port: number) {
 test.each([
   { protocol: 'SASL_PLAINTEXT', expected: { health: 200, topics: 403, isServed: false } },
   { protocol: 'PLAINTEXT', expected: { health: 200, topics: 200, isServed: true } },
-])('if the brokers use $protocol, unauthenticated clients of a controller-only node get $expected', {
-  timeout: 120_000,
-}, async (row) => {
-  const [vote, inside] = (await freePorts(2)) as [number, number];
-  const start = (id: number, role: string, listeners: string) =>
-    run(['broker', '--memory', `--id=${id}`], {
-      ...sharedVariables(vote, row.protocol),
-      KAFKA_PROCESS_ROLES: role,
-      KAFKA_LISTENERS: listeners,
-    });
-  start(1, 'controller', `VOTE://localhost:${vote}`);
-  const broker = start(2, 'broker', `INSIDE://localhost:${inside}`);
-  await broker.until('running', { timeoutMs });
-  await expect.poll(async () => (await fetch(`http://localhost:${inside}/readyz`)).status, { timeout: timeoutMs }).toBe(200);
+])(
+  'if the brokers use $protocol, unauthenticated clients of a controller-only node get $expected',
+  {
+    timeout: 120_000,
+  },
+  async (row) => {
+    const [vote, inside] = (await freePorts(2)) as [number, number];
+    const start = (id: number, role: string, listeners: string) =>
+      run(['broker', '--memory', `--id=${id}`], {
+        ...sharedVariables(vote, row.protocol),
+        KAFKA_PROCESS_ROLES: role,
+        KAFKA_LISTENERS: listeners,
+      });
+    start(1, 'controller', `VOTE://localhost:${vote}`);
+    const broker = start(2, 'broker', `INSIDE://localhost:${inside}`);
+    await broker.until('running', { timeoutMs });
+    await expect.poll(async () => (await fetch(`http://localhost:${inside}/readyz`)).status, { timeout: timeoutMs }).toBe(200);
 
-  expect(await probeUnauthenticated(vote)).toEqual(row.expected);
-});
+    expect(await probeUnauthenticated(vote)).toEqual(row.expected);
+  },
+);
 
 test('the controller listener serves no unauthenticated client, even if another listener of the broker needs no login', {
   timeout: 120_000,

@@ -214,21 +214,22 @@ async function listTopicsOverKafka(listener: string, credential: Credential): Pr
   return undefined;
 }
 
-test.each(
-  names,
-)('on the listener %s, Kafka clients, HTTP clients and the registry admit the same credentials as the same users', async (name) => {
-  const answers = await Promise.all(
-    Object.entries(credentials).map(async ([kind, credential]) => ({
-      kind,
-      kafka: await listTopicsOverKafka(name, credential),
-      http: ((await request(name, credential, '/list-topics')) as { topics: string[] } | undefined)?.topics.join(),
-      registry: ((await request(name, credential, '/subjects')) as string[] | undefined)?.join().replaceAll('-value', ''),
-    })),
-  );
+test.each(names)(
+  'on the listener %s, Kafka clients, HTTP clients and the registry admit the same credentials as the same users',
+  async (name) => {
+    const answers = await Promise.all(
+      Object.entries(credentials).map(async ([kind, credential]) => ({
+        kind,
+        kafka: await listTopicsOverKafka(name, credential),
+        http: ((await request(name, credential, '/list-topics')) as { topics: string[] } | undefined)?.topics.join(),
+        registry: ((await request(name, credential, '/subjects')) as string[] | undefined)?.join().replaceAll('-value', ''),
+      })),
+    );
 
-  const expected = Object.keys(credentials).map((kind) => {
-    const user = listeners[name]!.admits[kind as keyof typeof credentials];
-    return { kind, kafka: user, http: user, registry: user };
-  });
-  expect(answers).toEqual(expected);
-});
+    const expected = Object.keys(credentials).map((kind) => {
+      const user = listeners[name]!.admits[kind as keyof typeof credentials];
+      return { kind, kafka: user, http: user, registry: user };
+    });
+    expect(answers).toEqual(expected);
+  },
+);

@@ -135,15 +135,15 @@ test.each([
   { codec: 'snappy', bytes: '82534e41505059000000000100000001 00000006 ffffffff07 00' },
   { codec: 'snappy', bytes: '82534e41505059000000000100000001 7fffffff 00' },
   { codec: 'lz4', bytes: '04224d18 6040 82 ffffff7f 00' },
-] satisfies { codec: Codec; bytes: string }[])('CVE-2023-34455: $codec data that claims a huge size is rejected: $bytes', ({
-  codec,
-  bytes,
-}) => {
-  const before = process.memoryUsage().rss;
+] satisfies { codec: Codec; bytes: string }[])(
+  'CVE-2023-34455: $codec data that claims a huge size is rejected: $bytes',
+  ({ codec, bytes }) => {
+    const before = process.memoryUsage().rss;
 
-  expect(() => decompress(codec, Buffer.from(bytes.replaceAll(' ', ''), 'hex'), 2 ** 31 - 1)).toThrow();
-  expect(process.memoryUsage().rss - before).toBeLessThan(500 * 1024 * 1024);
-});
+    expect(() => decompress(codec, Buffer.from(bytes.replaceAll(' ', ''), 'hex'), 2 ** 31 - 1)).toThrow();
+    expect(process.memoryUsage().rss - before).toBeLessThan(500 * 1024 * 1024);
+  },
+);
 
 test.each([
   {

@@ -56,14 +56,18 @@ test.each([
   'quota remove --user=alice',
   'consume hidden',
   'tail hidden',
-])('%s is refused', async (command) => {
-  const args = command.replace('PASSWORD', join(directory, 'password')).split(' ');
+])(
+  '%s is refused',
+  async (command) => {
+    const args = command.replace('PASSWORD', join(directory, 'password')).split(' ');
 
-  const { code, output, errors } = await runInProcess([...args, `--bootstrap-server=${denyAll.brokers.bootstrap}`]);
+    const { code, output, errors } = await runInProcess([...args, `--bootstrap-server=${denyAll.brokers.bootstrap}`]);
 
-  const printed = `${output}${errors}`;
-  if (lists.includes(command)) expect(printed).not.toContain('hidden');
-  else expect(code, printed).not.toBe(0);
-  expect(code, `invalid command line: ${printed}`).not.toBe(2);
-  expect(await denyAll.describeState()).toBe(before);
-}, 60_000);
+    const printed = `${output}${errors}`;
+    if (lists.includes(command)) expect(printed).not.toContain('hidden');
+    else expect(code, printed).not.toBe(0);
+    expect(code, `invalid command line: ${printed}`).not.toBe(2);
+    expect(await denyAll.describeState()).toBe(before);
+  },
+  60_000,
+);

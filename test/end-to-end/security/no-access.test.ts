@@ -48,21 +48,25 @@ async function send(port: number, handler: (typeof handlers)[number], version: n
 }
 
 describe('a client without permissions', () => {
-  test.each(handlers.map((handler) => ({ name: handler.api.name, handler })))('cannot use $name', async ({ name, handler }) => {
-    for (const { port } of cluster.brokers) {
-      for (const version of supportedVersionsOf(handler)) {
-        const existing = await send(port, handler, version, existingIds);
-        const missing = await send(port, handler, version, missingIds);
+  test.each(handlers.map((handler) => ({ name: handler.api.name, handler })))(
+    'cannot use $name',
+    async ({ name, handler }) => {
+      for (const { port } of cluster.brokers) {
+        for (const version of supportedVersionsOf(handler)) {
+          const existing = await send(port, handler, version, existingIds);
+          const missing = await send(port, handler, version, missingIds);
 
-        if (openToEveryone.has(name)) expect(existing).not.toContain('hidden');
-        // Topic ids are random and cannot be guessed, so revealing whether one exists is harmless. Apache Kafka does the same.
-        else if (!missing.includes('UNKNOWN_TOPIC_ID'))
-          expect(withoutIds(existing, existingIds), `version ${version} reveals what exists`).toBe(withoutIds(missing, missingIds));
-        if (!openToEveryone.has(name)) expect(isRefused(existing), `version ${version}: ${existing}`).toBe(true);
+          if (openToEveryone.has(name)) expect(existing).not.toContain('hidden');
+          // Topic ids are random and cannot be guessed, so revealing whether one exists is harmless. Apache Kafka does the same.
+          else if (!missing.includes('UNKNOWN_TOPIC_ID'))
+            expect(withoutIds(existing, existingIds), `version ${version} reveals what exists`).toBe(withoutIds(missing, missingIds));
+          if (!openToEveryone.has(name)) expect(isRefused(existing), `version ${version}: ${existing}`).toBe(true);
+        }
       }
-    }
-    expect(await denyAll.describeState()).toBe(before);
-  }, 60_000);
+      expect(await denyAll.describeState()).toBe(before);
+    },
+    60_000,
+  );
 
   const post = (body: object) => ({ method: 'POST', body: JSON.stringify(body) });
   test.each<{ path: string; init?: RequestInit; status: number; body?: unknown }>([
@@ -102,28 +106,27 @@ describe('a client without permissions', () => {
     { path: '/metrics', status: 403 },
     { path: '/healthz', status: 200 },
     { path: '/readyz', status: 200 },
-  ])('a client without permissions gets status $status from $init.method $path, and learns no resource names', async ({
-    path,
-    init,
-    status,
-    body,
-  }) => {
-    for (const index of cluster.brokers.keys()) {
-      const request = async (name: string) => {
-        const named = init?.body === undefined ? init : { ...init, body: String(init.body).replaceAll('NAME', name) };
-        const response = await fetch(cluster.url(index, path.replaceAll('NAME', name)), named ?? {});
-        return { status: response.status, text: (await response.text()).replaceAll(name, 'NAME') };
-      };
+  ])(
+    'a client without permissions gets status $status from $init.method $path, and learns no resource names',
+    async ({ path, init, status, body }) => {
+      for (const index of cluster.brokers.keys()) {
+        const request = async (name: string) => {
+          const named = init?.body === undefined ? init : { ...init, body: String(init.body).replaceAll('NAME', name) };
+          const response = await fetch(cluster.url(index, path.replaceAll('NAME', name)), named ?? {});
+          return { status: response.status, text: (await response.text()).replaceAll(name, 'NAME') };
+        };
 
-      const existing = await request('hidden');
+        const existing = await request('hidden');
 
-      expect(existing.status, existing.text).toBe(status);
-      expect(existing, 'the response reveals whether the name exists').toEqual(await request('missing'));
-      if (body !== undefined) expect(JSON.parse(existing.text)).toEqual(body);
-      if (status === 403) expect(JSON.parse(existing.text).code).toMatch(/_AUTHORIZATION_FAILED$/);
-    }
-    expect(await denyAll.describeState()).toBe(before);
-  }, 60_000);
+        expect(existing.status, existing.text).toBe(status);
+        expect(existing, 'the response reveals whether the name exists').toEqual(await request('missing'));
+        if (body !== undefined) expect(JSON.parse(existing.text)).toEqual(body);
+        if (status === 403) expect(JSON.parse(existing.text).code).toMatch(/_AUTHORIZATION_FAILED$/);
+      }
+      expect(await denyAll.describeState()).toBe(before);
+    },
+    60_000,
+  );
 });
 
 /** Whether a response denies access, or is an empty list. */

@@ -63,15 +63,12 @@ describe.each(['broker', 'gateway'])('the registry of a %s with ACLs', (server) 
     expect(await reader.get('/schemas?offset=1')).toMatchObject([{ subject: 'shop/money' }]);
   });
 
-  test.each([
-    'salaries-value',
-    ':.:salaries-value',
-    ':*:salaries-value',
-    ':.other:salaries-key',
-    'salaries-com.Missing',
-  ])('a client that is denied access to a topic cannot access the subject %s', async (subject) => {
-    expect(await reader.get(`/subjects/${subject}/versions/1`)).toBe('error 40301');
-  });
+  test.each(['salaries-value', ':.:salaries-value', ':*:salaries-value', ':.other:salaries-key', 'salaries-com.Missing'])(
+    'a client that is denied access to a topic cannot access the subject %s',
+    async (subject) => {
+      expect(await reader.get(`/subjects/${subject}/versions/1`)).toBe('error 40301');
+    },
+  );
 
   test('a schema whose subject the client may not read looks like a schema that does not exist', async () => {
     const read = async (id: number) => {

@@ -117,19 +117,18 @@ test.each<{ name: string; declared: string[]; path: string; service?: Service }>
     service: { volumes: ['first:/var/lib/kafka:nocopy'] },
   },
   { name: 'wurstmeister', declared: ['/kafka'], path: '/kafka/logs', service: { environment: { KAFKA_LOG_DIRS: '/kafka/logs' } } },
-])("the broker finds Apache Kafka's data in an anonymous volume, and serves it after `adopt`: $name", async ({
-  declared,
-  path,
-  service,
-}) => {
-  const stack = await Stack.create(declared, { [path]: 'kafka' }, service);
+])(
+  "the broker finds Apache Kafka's data in an anonymous volume, and serves it after `adopt`: $name",
+  async ({ declared, path, service }) => {
+    const stack = await Stack.create(declared, { [path]: 'kafka' }, service);
 
-  await stack.up(service);
+    await stack.up(service);
 
-  expect(await stack.refusal()).toContain(`${path} contains the data of Apache Kafka`);
-  await stack.adopt();
-  expect(await stack.read()).toBe('kafka');
-});
+    expect(await stack.refusal()).toContain(`${path} contains the data of Apache Kafka`);
+    await stack.adopt();
+    expect(await stack.read()).toBe('kafka');
+  },
+);
 
 test('the command in the error starts a stack without the data of Apache Kafka', async () => {
   const stack = await Stack.create(ofConfluent, { '/var/lib/kafka/data': 'kafka' });
@@ -158,16 +157,16 @@ test('the commands of the guide keep data that was in no volume', async () => {
   await docker('kill', stack.broker.name);
 });
 
-test.each([
-  { volumes: [] },
-  { volumes: ['first:/data'] },
-])('the broker keeps its data from an image that declared only /data: %j', async (service) => {
-  const stack = await Stack.create(['/data'], { '/data': 'own' }, service);
+test.each([{ volumes: [] }, { volumes: ['first:/data'] }])(
+  'the broker keeps its data from an image that declared only /data: %j',
+  async (service) => {
+    const stack = await Stack.create(['/data'], { '/data': 'own' }, service);
 
-  await stack.up(service);
+    await stack.up(service);
 
-  expect(await stack.read()).toBe('own');
-});
+    expect(await stack.read()).toBe('own');
+  },
+);
 
 test('the broker refuses to start over its data in a volume at /var/lib/kafka, and finds it with the lines in the error', async () => {
   const service = { volumes: ['first:/var/lib/kafka'] };
@@ -180,22 +179,21 @@ test('the broker refuses to start over its data in a volume at /var/lib/kafka, a
   expect(await stack.read()).toBe('own');
 });
 
-test.each([
-  '/data',
-  '/var/lib/kafka/data',
-  '/var/lib/kafka',
-])('a new volume at %s keeps the records after `docker compose down`', async (path) => {
-  const [stack, service] = [new Stack(), { volumes: [`first:${path}`] }];
-  onTestFinished(() => stack.project.remove());
-  await stack.up(service, '--wait');
-  await docker('exec', stack.broker.name, 'sh', '-c', write('new'));
-  expect(await stack.broker.logs()).not.toContain('starts empty');
+test.each(['/data', '/var/lib/kafka/data', '/var/lib/kafka'])(
+  'a new volume at %s keeps the records after `docker compose down`',
+  async (path) => {
+    const [stack, service] = [new Stack(), { volumes: [`first:${path}`] }];
+    onTestFinished(() => stack.project.remove());
+    await stack.up(service, '--wait');
+    await docker('exec', stack.broker.name, 'sh', '-c', write('new'));
+    expect(await stack.broker.logs()).not.toContain('starts empty');
 
-  await stack.project.compose('down');
-  await stack.up(service);
+    await stack.project.compose('down');
+    await stack.up(service);
 
-  expect(await stack.read()).toBe('new');
-});
+    expect(await stack.read()).toBe('new');
+  },
+);
 
 test('with data in two places, the broker refuses to choose, and KAFKA_LOG_DIRS gives it either', async () => {
   const volumes = ['first:/data'];

@@ -21,23 +21,22 @@ function shell({ name }: Container, script: string): Promise<string> {
 test.each([
   { command: 'up', other: 'broker', path: '/data' },
   { command: 'broker', other: 'up', path: '/var/lib/kafka/data' },
-])('`$command` stores its records in the volume at $path under any user id, and `$other` refuses to use that volume', async ({
-  command,
-  other,
-  path,
-}) => {
-  const options = { environment: insecure, flags: [`--volume=${await createTemporary('volume')}:${path}`, '--user=4321:4321'] };
-  const first = await startHealthy({ ...options, command: [command] });
-  await shell(first, write);
-  await docker('stop', first.name);
-  expect(await first.exitCode()).toBe(0);
+])(
+  '`$command` stores its records in the volume at $path under any user id, and `$other` refuses to use that volume',
+  async ({ command, other, path }) => {
+    const options = { environment: insecure, flags: [`--volume=${await createTemporary('volume')}:${path}`, '--user=4321:4321'] };
+    const first = await startHealthy({ ...options, command: [command] });
+    await shell(first, write);
+    await docker('stop', first.name);
+    expect(await first.exitCode()).toBe(0);
 
-  const refused = await Container.run({ ...options, command: [other] });
-  expect(await refused.exitCode()).toBe(2);
-  const advised = /Use the command `(.+?)`/.exec(await refused.logs())![1]!;
+    const refused = await Container.run({ ...options, command: [other] });
+    expect(await refused.exitCode()).toBe(2);
+    const advised = /Use the command `(.+?)`/.exec(await refused.logs())![1]!;
 
-  expect(await shell(await startHealthy({ ...options, command: advised.split(' ') }), read)).toBe('paid');
-});
+    expect(await shell(await startHealthy({ ...options, command: advised.split(' ') }), read)).toBe('paid');
+  },
+);
 
 test('commands reach their broker, although it advertises a port that exists only on the host', async () => {
   const broker = await startHealthy({
@@ -75,29 +74,28 @@ test('the health check fails while /readyz does, and says why', async () => {
   await until(async () => (await check()).stdout === 'ready\n');
 });
 
-test.each([
-  'broker',
-  'up',
-])('`%s` suggests a chown command if root owns the data directory, and starts successfully after the chown', async (command) => {
-  const volume = `--volume=${await createTemporary('volume')}:/data:nocopy`;
-  const broker = await Container.run({ environment: insecure, flags: [volume, '--user=1001:1002'], command: [command] });
-  expect(await broker.exitCode()).toBe(2);
-  expect(await broker.logs()).toMatch(/uid 1001.* mounted at \/data: sudo chown -R 1001:1002 DIRECTORY/);
+test.each(['broker', 'up'])(
+  '`%s` suggests a chown command if root owns the data directory, and starts successfully after the chown',
+  async (command) => {
+    const volume = `--volume=${await createTemporary('volume')}:/data:nocopy`;
+    const broker = await Container.run({ environment: insecure, flags: [volume, '--user=1001:1002'], command: [command] });
+    expect(await broker.exitCode()).toBe(2);
+    expect(await broker.logs()).toMatch(/uid 1001.* mounted at \/data: sudo chown -R 1001:1002 DIRECTORY/);
 
-  await docker('run', '--rm', '--user=0', volume, image, 'chown', '-R', '1001:1002', '/data');
-  await docker('start', broker.name);
+    await docker('run', '--rm', '--user=0', volume, image, 'chown', '-R', '1001:1002', '/data');
+    await docker('start', broker.name);
 
-  await broker.untilHealthy();
-});
+    await broker.untilHealthy();
+  },
+);
 
-test.each([
-  { command: ['broker'] },
-  { command: ['up'] },
-  { flags: ['--entrypoint=/etc/confluent/docker/run'] },
-])('`docker stop` right after the start needs no SIGKILL: %j', async (options) => {
-  const broker = await Container.run({ environment: insecure, ...options });
+test.each([{ command: ['broker'] }, { command: ['up'] }, { flags: ['--entrypoint=/etc/confluent/docker/run'] }])(
+  '`docker stop` right after the start needs no SIGKILL: %j',
+  async (options) => {
+    const broker = await Container.run({ environment: insecure, ...options });
 
-  await docker('stop', broker.name);
+    await docker('stop', broker.name);
 
-  expect([0, 143]).toContain(await broker.exitCode());
-});
+    expect([0, 143]).toContain(await broker.exitCode());
+  },
+);

@@ -32,7 +32,7 @@ unpack_engine() {
   for name in ip{,6}tables{,-save,-restore}; do ln -sf xtables-nft-multi "$engine/usr/sbin/$name"; done
 }
 
-# The stand-in for node:24-bookworm-slim is Debian 12 with our Node.js. It has the packages that the Dockerfile installs in /stand-in.
+# The stand-in for node:26-bookworm-slim is Debian 12 with our Node.js. It has the packages that the Dockerfile installs in /stand-in.
 # Unlike the real image, it has no yarn, corepack, C headers or entry point.
 # shellcheck disable=SC2016 # mmdebstrap sets these variables.
 pack_debian() {

@@ -20,39 +20,40 @@ const records = Buffer.from(
 const sampleMemory = `until [ -e /tmp/done ]; do
   grep -shE '^(rss|anon) ' /sys/fs/cgroup/memory.stat /sys/fs/cgroup/memory/memory.stat; sleep 0.2; done`;
 
-test.each(
-  range(runs).flatMap((run) => [192, 256].map((limit) => ({ limit, run: run + 1 }))),
-)('a broker in $limit MiB survives fast producers, many consumers and a command in its container (run $run)', async ({ limit }) => {
-  const [port] = await freePorts(1);
-  const container = await Container.run({
-    flags: [...limitFlags(limit), `--publish=127.0.0.1:${port}:${port}`],
-    environment: {
-      KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://127.0.0.1:${port}`,
-      KAFKA_NUM_PARTITIONS: String(partitions),
-      KAFKA_LITE_INSECURE: 'true',
-    },
-  });
-  await container.untilHealthy();
-  const sampling = container.exec('sh', '-c', sampleMemory);
-  const kcat = (args: string[], input: Buffer | string = '') =>
-    runSuccessfully('kcat', ['-q', '-b', `127.0.0.1:${port}`, ...args], { input, timeoutMs: 180_000 });
-  const count = async (...args: string[]) => (await kcat(['-o', 'beginning', '-e', '-f', '.', ...args])).length;
+test.each(range(runs).flatMap((run) => [192, 256].map((limit) => ({ limit, run: run + 1 }))))(
+  'a broker in $limit MiB survives fast producers, many consumers and a command in its container (run $run)',
+  async ({ limit }) => {
+    const [port] = await freePorts(1);
+    const container = await Container.run({
+      flags: [...limitFlags(limit), `--publish=127.0.0.1:${port}:${port}`],
+      environment: {
+        KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://127.0.0.1:${port}`,
+        KAFKA_NUM_PARTITIONS: String(partitions),
+        KAFKA_LITE_INSECURE: 'true',
+      },
+    });
+    await container.untilHealthy();
+    const sampling = container.exec('sh', '-c', sampleMemory);
+    const kcat = (args: string[], input: Buffer | string = '') =>
+      runSuccessfully('kcat', ['-q', '-b', `127.0.0.1:${port}`, ...args], { input, timeoutMs: 180_000 });
+    const count = async (...args: string[]) => (await kcat(['-o', 'beginning', '-e', '-f', '.', ...args])).length;
 
-  await Promise.all(codecs.map((codec) => kcat(['-P', '-t', 'orders', '-K:', '-z', codec], records)));
-  const [ofPartitions, ofGroup, listed] = await Promise.all([
-    Promise.all(range(partitions).map((partition) => count('-C', '-t', 'orders', '-p', String(partition)))),
-    count('-G', 'readers', 'orders'),
-    container.exec('kafka-lite-cluster', 'topic', 'list'),
-  ]);
+    await Promise.all(codecs.map((codec) => kcat(['-P', '-t', 'orders', '-K:', '-z', codec], records)));
+    const [ofPartitions, ofGroup, listed] = await Promise.all([
+      Promise.all(range(partitions).map((partition) => count('-C', '-t', 'orders', '-p', String(partition)))),
+      count('-G', 'readers', 'orders'),
+      container.exec('kafka-lite-cluster', 'topic', 'list'),
+    ]);
 
-  const total = codecs.length * recordsPerProducer;
-  expect(await container.state()).toMatchObject({ Running: true, OOMKilled: false });
-  expect([ofPartitions.reduce((sum, read) => sum + read), ofGroup]).toEqual([total, total]);
-  expect(listed).toMatchObject({ code: 0, stdout: expect.stringContaining('orders') });
-  await container.exec('touch', '/tmp/done');
-  const samples = (await sampling).stdout.match(/\d+/g) ?? [];
-  process.stdout.write(`peak memory: ${Math.round(Math.max(...samples.map(Number)) / 2 ** 20)} of ${limit} MiB\n`);
-});
+    const total = codecs.length * recordsPerProducer;
+    expect(await container.state()).toMatchObject({ Running: true, OOMKilled: false });
+    expect([ofPartitions.reduce((sum, read) => sum + read), ofGroup]).toEqual([total, total]);
+    expect(listed).toMatchObject({ code: 0, stdout: expect.stringContaining('orders') });
+    await container.exec('touch', '/tmp/done');
+    const samples = (await sampling).stdout.match(/\d+/g) ?? [];
+    process.stdout.write(`peak memory: ${Math.round(Math.max(...samples.map(Number)) / 2 ** 20)} of ${limit} MiB\n`);
+  },
+);
 
 test.each([
   { command: 'broker', limit: 96, message: 'a broker needs 128 MiB' },

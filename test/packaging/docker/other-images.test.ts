@@ -51,18 +51,18 @@ test('an init container that starts before the broker waits for it, and the usua
   expect((await broker.exec('sh', '-c', 'cat /proc/[0-9]*/maps')).stdout).toMatch(/kafka-lite-cluster\/node_modules\/\S*crc32\S*\.node/);
 });
 
-test.each([
-  { flags: [] },
-  { flags: ['--entrypoint=/etc/confluent/docker/run'] },
-])('`pgrep -f kafka` and `ps` find the process of the broker: %j', async ({ flags }) => {
-  const broker = await Container.run({ flags: [hostname, ...flags], environment: plaintext });
-  await broker.untilHealthy();
+test.each([{ flags: [] }, { flags: ['--entrypoint=/etc/confluent/docker/run'] }])(
+  '`pgrep -f kafka` and `ps` find the process of the broker: %j',
+  async ({ flags }) => {
+    const broker = await Container.run({ flags: [hostname, ...flags], environment: plaintext });
+    await broker.untilHealthy();
 
-  const [, pid] = /:9092 .* (\d+)\//.exec((await broker.exec('netstat', '-ltnp')).stdout)!;
+    const [, pid] = /:9092 .* (\d+)\//.exec((await broker.exec('netstat', '-ltnp')).stdout)!;
 
-  expect((await broker.exec('pgrep', '-f', 'kafka')).stdout.split('\n')).toContain(pid);
-  expect((await broker.exec('ps', '-o', 'args=', pid!)).stdout).toContain('kafka');
-});
+    expect((await broker.exec('pgrep', '-f', 'kafka')).stdout.split('\n')).toContain(pid);
+    expect((await broker.exec('ps', '-o', 'args=', pid!)).stdout).toContain('kafka');
+  },
+);
 
 test("Bitnami's scripts start a broker as user 1001; the health check needs no login and detects a hanging broker", async () => {
   const scripts = '/opt/bitnami/scripts/kafka';
@@ -135,16 +135,16 @@ test.each<{ variables: Record<string, string>; hasInfoLines: boolean }>([
   { variables: { KAFKA_LOG4J_ROOT_LOGLEVEL: 'WARN' }, hasInfoLines: false },
   { variables: { KAFKA_LITE_LOG_LEVEL: 'silent' }, hasInfoLines: false },
   { variables: { KAFKA_LOG4J_ROOT_LOGLEVEL: 'LOUD' }, hasInfoLines: true },
-])('with $variables a broker prints the line that Testcontainers waits for; info lines: $hasInfoLines', async ({
-  variables,
-  hasInfoLines,
-}) => {
-  const broker = await Container.run({ flags: [hostname], environment: { ...plaintext, ...variables } });
+])(
+  'with $variables a broker prints the line that Testcontainers waits for; info lines: $hasInfoLines',
+  async ({ variables, hasInfoLines }) => {
+    const broker = await Container.run({ flags: [hostname], environment: { ...plaintext, ...variables } });
 
-  await expect.poll(() => broker.logs()).toContain('Transitioning from RECOVERY to RUNNING, Kafka Server started');
+    await expect.poll(() => broker.logs()).toContain('Transitioning from RECOVERY to RUNNING, Kafka Server started');
 
-  expect(/\binfo\b/i.test(await broker.logs())).toBe(hasInfoLines);
-});
+    expect(/\binfo\b/i.test(await broker.logs())).toBe(hasInfoLines);
+  },
+);
 
 test('a script with the steps of Testcontainers for .NET starts a broker', async () => {
   const script = `echo > /etc/confluent/docker/ensure

@@ -37,11 +37,11 @@ test.for(setUps.filter(({ refusals }) => refusals === undefined))('the settings 
   }
 });
 
-test.for(setUps.filter(({ refusals }) => refusals !== undefined))('each service refuses to start with the expected error: $name', async ({
-  services,
-  refusals,
-}) => {
-  const messages = await Promise.all(services.map((service) => read(service).catch((error: Error) => error.message)));
+test.for(setUps.filter(({ refusals }) => refusals !== undefined))(
+  'each service refuses to start with the expected error: $name',
+  async ({ services, refusals }) => {
+    const messages = await Promise.all(services.map((service) => read(service).catch((error: Error) => error.message)));
 
-  expect(messages).toEqual(refusals!.map((text) => expect.stringContaining(text)));
-});
+    expect(messages).toEqual(refusals!.map((text) => expect.stringContaining(text)));
+  },
+);

@@ -66,7 +66,7 @@ describe('an installation from a git URL', { timeout: timeoutMs }, () => {
 
     await runSuccessfully('npm', ['install', '-g', `--prefix=${prefix}`, url], { cwd, env: await shellWith('Node 20'), timeoutMs });
 
-    const env = await shellWith('Node 24');
+    const env = await shellWith('Node 26');
     expect(await runSuccessfully(command, createTopicWith(command), { cwd, env, timeoutMs })).toContain('Created orders');
     expect(existsSync(join(prefix, 'lib/node_modules/kafka-lite-cluster/node_modules/@node-rs/crc32/package.json'))).toBe(true);
   });
@@ -74,7 +74,7 @@ describe('an installation from a git URL', { timeout: timeoutMs }, () => {
   test('the command says what to do if npm was told to run no scripts', async () => {
     const cwd = newProject();
     const installed = join(cwd, 'node_modules', 'kafka-lite-cluster');
-    await runSuccessfully('npm', ['install', '--ignore-scripts', url], { cwd, env: await shellWith('Node 24'), timeoutMs });
+    await runSuccessfully('npm', ['install', '--ignore-scripts', url], { cwd, env: await shellWith('Node 26'), timeoutMs });
 
     const ended = await run(process.execPath, [join(installed, 'kafka-lite-cluster'), '--version']);
 

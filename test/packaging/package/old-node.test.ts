@@ -53,7 +53,7 @@ describe('in a clone', { timeout: timeoutMs }, () => {
 
     const ended = await run(node20, [join(bare, 'kafka-lite-cluster'), '--version']);
 
-    expect(ended).toMatchObject({ code: 2, stderr: expect.stringMatching(/needs Node 22\.19 or later, .* run `npm ci` in /) });
+    expect(ended).toMatchObject({ code: 2, stderr: expect.stringMatching(/needs Node 26 or later, .* run `npm ci` in /) });
   });
 });
 

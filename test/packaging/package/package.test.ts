@@ -195,20 +195,20 @@ export const worker: QueueWorker = createClient('/').work('orders', pack, { conc
     const script = `Object.defineProperty(process.versions, 'node', { value: '20.18.0' }); await import(${JSON.stringify(launcher)});`;
     const ended = await run(process.execPath, ['--input-type=module', '-e', script], { cwd: installed });
 
-    expect([ended.code, ended.stderr]).toEqual([2, expect.stringMatching(/needs Node 22\.19 or later, .* npm i -D node@24\.\n$/)]);
+    expect([ended.code, ended.stderr]).toEqual([2, expect.stringMatching(/needs Node 26 or later, .* npm i -D node@26\.\n$/)]);
   });
 
-  test.each([
-    'kafka-lite-cluster',
-    'kafka-lite-cluster/node-test',
-  ])('importing %s throws an error if the Node version is not supported', async (entry) => {
-    const ended = await run(node20, ['--input-type=module', '-e', `await import('${entry}')`], { cwd: installed });
+  test.each(['kafka-lite-cluster', 'kafka-lite-cluster/node-test'])(
+    'importing %s throws an error if the Node version is not supported',
+    async (entry) => {
+      const ended = await run(node20, ['--input-type=module', '-e', `await import('${entry}')`], { cwd: installed });
 
-    expect([ended.code, ended.stderr]).toEqual([
-      1,
-      expect.stringContaining('kafka-lite-cluster needs Node 22.19 or later, but this is v20.'),
-    ]);
-  });
+      expect([ended.code, ended.stderr]).toEqual([
+        1,
+        expect.stringContaining('kafka-lite-cluster needs Node 26 or later, but this is v20.'),
+      ]);
+    },
+  );
 
   test('each release of Node has its own compiled code, because V8 would accept and misread the code of a similar release', async () => {
     const temporary = mkdtempSync(join(folder, 'temporary-'));

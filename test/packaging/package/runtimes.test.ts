@@ -35,7 +35,7 @@ beforeAll(async () => {
     'kafka-lite-cluster': `file:${inject('tarball')}`,
     vitest: devDependencies.vitest,
     esbuild: '0.28.2',
-    'jest-environment-jsdom': '30.2.0',
+    'jest-environment-jsdom': '30.5.2',
   };
   Object.assign(manifest.devDependencies, added);
   writeFileSync(join(project, 'package.json'), JSON.stringify(manifest));
@@ -111,14 +111,14 @@ describe('test runners', { timeout: 220_000 }, () => {
   });
 
   test.each<[string, Runtime, string[], NodeJS.ProcessEnv, RegExp]>([
-    ['the documented example for Jest', 'Node 24', jest(), {}, /Tests: +6 passed, 6 total/],
-    ['Jest with fake timers', 'Node 24', jest({}), {}, /Tests: +3 passed, 3 total/],
+    ['the documented example for Jest', 'Node 26', jest(), {}, /Tests: +6 passed, 6 total/],
+    ['Jest with fake timers', 'Node 26', jest({}), {}, /Tests: +3 passed, 3 total/],
     ['Jest with global fake timers', 'Node 22', jest({ fakeTimers: { enableGlobally: true } }), beforeImport, /Tests: +2 passed, 2 total/],
-    ['Jest with jsdom', 'Node 24', jest({ testEnvironment: 'jsdom' }), {}, /Tests: +3 passed, 3 total/],
-    ['Vitest with fake timers', 'Node 24', vitest('vitest.mjs', 'threads'), {}, /Tests +5 passed \(5\)/],
-    ['Vitest with fake timers before the import', 'Node 26', vitest('timers', 'threads'), beforeImport, /Tests +2 passed \(2\)/],
-    ['Vitest with jsdom', 'Node 24', [...vitest('vitest.mjs', 'threads'), '--environment=jsdom'], {}, /Tests +5 passed \(5\)/],
-    ['node:test with fake timers and subtests', 'Node 24', nodeTest('timers.node.mjs', 'subtests.node.mjs'), {}, /# pass 8\n/],
+    ['Jest with jsdom', 'Node 26', jest({ testEnvironment: 'jsdom' }), {}, /Tests: +3 passed, 3 total/],
+    ['Vitest with fake timers', 'Node 26', vitest('vitest.mjs', 'threads'), {}, /Tests +5 passed \(5\)/],
+    ['Vitest with fake timers before the import', 'Node 24', vitest('timers', 'threads'), beforeImport, /Tests +2 passed \(2\)/],
+    ['Vitest with jsdom', 'Node 26', [...vitest('vitest.mjs', 'threads'), '--environment=jsdom'], {}, /Tests +5 passed \(5\)/],
+    ['node:test with fake timers and subtests', 'Node 26', nodeTest('timers.node.mjs', 'subtests.node.mjs'), {}, /# pass 8\n/],
     ['bun test with fake timers', 'Bun', ['test', './timers.bun.mjs'], {}, /\b1 pass/],
     // The package then builds its own timers, so all versions run this.
     ...(['Node 22', 'Node 24', 'Node 26'] as const).map((runtime): [string, Runtime, string[], NodeJS.ProcessEnv, RegExp] => [
@@ -165,7 +165,7 @@ describe('a program that esbuild has bundled', { timeout: 120_000 }, () => {
     const output = join('bundled', format === 'esm' ? 'program.mjs' : 'program.cjs');
     const options = ['--bundle', '--platform=node', `--format=${format}`, `--outfile=${output}`, ...flags];
     await runSuccessfully(inPackage('esbuild', 'bin/esbuild'), options, { cwd: project, input: loaders[loader] + use });
-    return runIn('Node 24', [output]);
+    return runIn('Node 26', [output]);
   }
 
   test.each([

@@ -6,16 +6,16 @@ import { afterAll, beforeAll, expect, inject } from 'vitest';
 import { run, runSuccessfully } from '../../support/processes.ts';
 import { expectedResponses, runContract } from './contract.ts';
 
-/** The npm packages of the runtimes. The tests themselves run on Node 24. Node 20 is too old, and must get an error. */
+/** The npm packages of the runtimes. The tests themselves run on Node 26. Node 20 is too old, and must get an error. */
 const runtimePackages = {
   'Node 20': 'node@20.19.5',
   'Node 22': 'node@22.24.0',
-  'Node 26': 'node@26.15.1',
+  'Node 24': 'node@24.24.0',
   Bun: 'bun@1.5.0',
-  Deno: 'deno@2.9.6',
+  Deno: 'deno@2.9.10',
 };
 
-export type Runtime = keyof typeof runtimePackages | 'Node 24';
+export type Runtime = keyof typeof runtimePackages | 'Node 26';
 
 /** Removes the variables of this test run, so that each test runner starts a separate one. */
 export const userEnvironment = {
@@ -28,7 +28,7 @@ export const userEnvironment = {
 
 /** Installs a runtime below a folder. Returns the path of its program. */
 export async function installRuntime(runtime: Runtime, folder: string): Promise<string> {
-  if (runtime === 'Node 24') return process.execPath;
+  if (runtime === 'Node 26') return process.execPath;
   const spec = runtimePackages[runtime];
   const directory = join(folder, spec);
   mkdirSync(directory);

@@ -205,16 +205,16 @@ test.each([
 test.each([
   { completedAt: 500, failed: ['share group'] },
   { completedAt: 1500, failed: [] },
-])("a restore may undo a record's completion only if it came after the restore point (completed at $completedAt ms)", ({
-  completedAt,
-  failed,
-}) => {
-  const history = restore(['A0', 'A1'], 4000, completedAt);
+])(
+  "a restore may undo a record's completion only if it came after the restore point (completed at $completedAt ms)",
+  ({ completedAt, failed }) => {
+    const history = restore(['A0', 'A1'], 4000, completedAt);
 
-  history.deliver(range);
+    history.deliver(range);
 
-  expect(failedCheckers(history)).toEqual(failed);
-});
+    expect(failedCheckers(history)).toEqual(failed);
+  },
+);
 
 test('loadHistory returns the entries that a history has written to its file', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'history-'));

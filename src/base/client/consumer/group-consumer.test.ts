@@ -57,7 +57,7 @@ const heartbeats = () => sentBy('ConsumerGroupHeartbeat').map(({ request }) => r
 const committed = () => Object.fromEntries(cluster.offsets.get('readers') ?? []);
 /** Runs the simulation until the expectations pass. */
 async function until(expectations: () => void): Promise<void> {
-  for (const deadline = world.nowMs + 10_000; ; ) {
+  for (const deadline = world.nowMs + 10_000; ;) {
     await world.run({ forMs: 20 });
     try {
       return expectations();
@@ -126,27 +126,27 @@ test('a group member commits the offset of a revoked partition before it confirm
   expect(delivered).not.toContain('1/3');
 });
 
-test.each([
-  'UNKNOWN_MEMBER_ID',
-  'FENCED_MEMBER_EPOCH',
-])('after %s a group member stops consuming, rejoins the group, and continues at the committed offsets', async (error) => {
-  startConsumer();
-  await until(() => expect(committed()).toEqual({ 'orders-0': 3n, 'orders-1': 3n }));
-  const before = heartbeats().length;
+test.each(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH'])(
+  'after %s a group member stops consuming, rejoins the group, and continues at the committed offsets',
+  async (error) => {
+    startConsumer();
+    await until(() => expect(committed()).toEqual({ 'orders-0': 3n, 'orders-1': 3n }));
+    const before = heartbeats().length;
 
-  heartbeatError = error;
-  await until(() =>
-    expect(
-      heartbeats()
-        .slice(before)
-        .some(({ memberEpoch }) => memberEpoch === 0),
-    ).toBe(true),
-  );
-  [heartbeatError, assignment, epoch] = [undefined, [1], 5];
-  cluster.offsets.get('readers')!.set('orders-1', 1n);
-  await until(() => expect(delivered.slice(6)).toEqual(['1/1', '1/2']));
-  expect(notes).toContain('Group readers removed this consumer. Rejoining.');
-});
+    heartbeatError = error;
+    await until(() =>
+      expect(
+        heartbeats()
+          .slice(before)
+          .some(({ memberEpoch }) => memberEpoch === 0),
+      ).toBe(true),
+    );
+    [heartbeatError, assignment, epoch] = [undefined, [1], 5];
+    cluster.offsets.get('readers')!.set('orders-1', 1n);
+    await until(() => expect(delivered.slice(6)).toEqual(['1/1', '1/2']));
+    expect(notes).toContain('Group readers removed this consumer. Rejoining.');
+  },
+);
 
 test('a fenced group member does not commit offsets, because other members may own its partitions (G2)', async () => {
   const respond = cluster.intercept!;

@@ -86,18 +86,17 @@ test('if a group member starts to consume a partition while a heartbeat is in fl
   expect(member.buildHeartbeat().topicPartitions).toEqual([{ topicId: 'orders-id', partitions: [0] }]);
 });
 
-test.each([
-  'UNKNOWN_MEMBER_ID',
-  'FENCED_MEMBER_EPOCH',
-  'GROUP_ID_NOT_FOUND',
-] as const)('after the heartbeat error %s, a group member has lost all its partitions and rejoins immediately', (errorCode) => {
-  joinWithPartitions(0, 1);
+test.each(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH', 'GROUP_ID_NOT_FOUND'] as const)(
+  'after the heartbeat error %s, a group member has lost all its partitions and rejoins immediately',
+  (errorCode) => {
+    joinWithPartitions(0, 1);
 
-  expect(member.handleResponse(response({ errorCode }), 100)).toBe('fenced');
+    expect(member.handleResponse(response({ errorCode }), 100)).toBe('fenced');
 
-  expect([member.partitionsToRevoke, member.partitionsToStart, member.epoch, member.nextHeartbeatAt]).toEqual([[], [], 0, 100]);
-  expect(member.buildHeartbeat()).toMatchObject({ memberEpoch: 0, subscribedTopicNames: ['orders'], topicPartitions: [] });
-});
+    expect([member.partitionsToRevoke, member.partitionsToStart, member.epoch, member.nextHeartbeatAt]).toEqual([[], [], 0, 100]);
+    expect(member.buildHeartbeat()).toMatchObject({ memberEpoch: 0, subscribedTopicNames: ['orders'], topicPartitions: [] });
+  },
+);
 
 test('a heartbeat that gets no response is retried with backoff and with all fields', () => {
   joinWithPartitions(0);

@@ -92,16 +92,15 @@ describe('a batch with an unknown outcome is retried with the same producer id, 
     expect(leader.identities).toEqual(['1000/0/0', '1000/0/0']);
   });
 
-  test.each<ErrorName>([
-    'REQUEST_TIMED_OUT',
-    'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
-    'KAFKA_STORAGE_ERROR',
-  ])('a batch that was appended is sent again with the same sequence number after the error %s', async (name) => {
-    scriptResponses((sent) => responseWith(name, leader.append(sent).baseOffset));
+  test.each<ErrorName>(['REQUEST_TIMED_OUT', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND', 'KAFKA_STORAGE_ERROR'])(
+    'a batch that was appended is sent again with the same sequence number after the error %s',
+    async (name) => {
+      scriptResponses((sent) => responseWith(name, leader.append(sent).baseOffset));
 
-    expect(await write('once')).toBe(0n);
-    expect(leader.stored).toEqual(['once']);
-  });
+      expect(await write('once')).toBe(0n);
+      expect(leader.stored).toEqual(['once']);
+    },
+  );
 });
 
 describe('writes with an unknown outcome', () => {
@@ -178,17 +177,16 @@ describe('writes that fail on the first attempt', () => {
     expect(leader.identities).toEqual(['1000/0/0', '1000/0/1', '1000/0/1']);
   });
 
-  test.each<ErrorName>([
-    'OUT_OF_ORDER_SEQUENCE_NUMBER',
-    'INVALID_PRODUCER_EPOCH',
-    'UNKNOWN_PRODUCER_ID',
-  ])('if the first attempt fails with %s, the batch is retried with a new producer id', async (name) => {
-    await write('a');
-    scriptResponses(() => responseWith(name));
+  test.each<ErrorName>(['OUT_OF_ORDER_SEQUENCE_NUMBER', 'INVALID_PRODUCER_EPOCH', 'UNKNOWN_PRODUCER_ID'])(
+    'if the first attempt fails with %s, the batch is retried with a new producer id',
+    async (name) => {
+      await write('a');
+      scriptResponses(() => responseWith(name));
 
-    expect(await write('b')).toBe(1n);
-    expect(leader.identities).toEqual(['1000/0/0', '1000/0/1', '1001/0/0']);
-  });
+      expect(await write('b')).toBe(1n);
+      expect(leader.identities).toEqual(['1000/0/0', '1000/0/1', '1001/0/0']);
+    },
+  );
 
   test('a write fails if the leader rejects two producer ids in a row', async () => {
     scriptResponses(

@@ -10,7 +10,7 @@ const maxWaitMs = 5_000;
 
 /** Gives the open transaction of a transactional id some time to end. Fencing its producer now would abort its records. */
 export async function waitForOpenTransaction(cluster: Cluster, transactionalId: string): Promise<void> {
-  for (const deadline = cluster.clock.monotonic() + maxWaitMs; cluster.clock.monotonic() < deadline; ) {
+  for (const deadline = cluster.clock.monotonic() + maxWaitMs; cluster.clock.monotonic() < deadline;) {
     const last = await ifAvailable(() => describeTransaction(cluster, transactionalId));
     if (last === undefined || !isOpenTransaction(last)) return;
     await sleep(cluster.clock, pollIntervalMs);

@@ -43,17 +43,16 @@ test('a read sends one request to each leader, and a leader that fails affects o
 test.each([
   { offset: 0n, gap: { from: 0n, to: 1n, reason: 'deleted' }, next: 1n },
   { offset: 100n, gap: { from: 3n, to: 100n, reason: 'truncated' }, next: 3n },
-])('if a log has the offsets 1 to 3, a read at offset $offset reports a gap and continues at offset $next', async ({
-  offset,
-  gap,
-  next,
-}) => {
-  cluster.topics.get('orders')![0]!.start = 1n;
-  const position = positionIn(0, offset);
+])(
+  'if a log has the offsets 1 to 3, a read at offset $offset reports a gap and continues at offset $next',
+  async ({ offset, gap, next }) => {
+    cluster.topics.get('orders')![0]!.start = 1n;
+    const position = positionIn(0, offset);
 
-  expect(await readPartition(cluster, position, settings)).toMatchObject({ type: 'gap', gap, logStartOffset: 1n });
-  expect(position.offset).toBe(next);
-});
+    expect(await readPartition(cluster, position, settings)).toMatchObject({ type: 'gap', gap, logStartOffset: 1n });
+    expect(position.offset).toBe(next);
+  },
+);
 
 test('a read sends the leader epoch of the last record, and rewinds to the offset at which the log diverged (KIP-320)', async () => {
   const partitions = [{ partitionIndex: 0, errorCode: 'NONE', records: null, divergingEpoch: { epoch: 4, endOffset: 1n } }];

@@ -39,7 +39,7 @@ export async function readInTurn<Position extends LogPosition>(
   let recordCount = 0;
   const isSample = positions.length > firstGroupSize && Number.isFinite(enoughRecords);
   let size = Math.max(1, Math.min(isSample ? smallGroupSize : firstGroupSize, Math.floor(maxBytes / batchBytes)));
-  for (let start = 0; start < positions.length; ) {
+  for (let start = 0; start < positions.length;) {
     const group = positions.slice(start, start + size);
     start += size;
     size *= growthFactor;
@@ -108,7 +108,7 @@ export function selectOldest(ranges: readonly FetchedRange[], count: number): (n
     return true;
   };
   for (const index of ranges.keys()) if (!addNext(index)) counts[index] = 0;
-  for (let missing = count; missing > 0 && heap.size > 0; ) {
+  for (let missing = count; missing > 0 && heap.size > 0;) {
     const oldest = heap.pop()!;
     counts[oldest.index] = (counts[oldest.index] ?? 0) + Math.min(missing, oldest.count);
     missing -= oldest.count;

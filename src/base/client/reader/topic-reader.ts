@@ -142,7 +142,7 @@ export class TopicReader {
     for (const { partition, from, until, fetched } of undelivered) {
       // Repeat until all fetched batches are decoded, because one call of `decodeBatches` may return only a part. The next fetch has
       // already started at the offset after these batches.
-      for (let offset = from; until === undefined || offset < until; ) {
+      for (let offset = from; until === undefined || offset < until;) {
         const batches = await decodeBatches(this.#options.cluster, fetched, offset, this.#select(fetched, offset, until));
         if (batches.length === 0) break;
         for (const batch of batches) {

@@ -37,18 +37,18 @@ test("a claim's locks can be renewed with an old share session epoch, because th
 test.each([
   { leader: 2, error: 'BROKER_NOT_AVAILABLE', because: 'the leader may come back with the locks' },
   { leader: 3, error: 'NOT_LEADER_OR_FOLLOWER', because: 'a new leader does not have the locks' },
-] as const)('if the broker of a claim is unavailable while broker $leader leads, the error is $error: $because', async ({
-  leader,
-  error,
-}) => {
-  const cluster = clusterWithOrders();
-  cluster.topics.get('orders')![1]!.leader = leader;
-  cluster.intercept = ({ api }) => {
-    if (api === 'ShareAcknowledge') throw new KafkaError('BROKER_NOT_AVAILABLE');
-  };
+] as const)(
+  'if the broker of a claim is unavailable while broker $leader leads, the error is $error: $because',
+  async ({ leader, error }) => {
+    const cluster = clusterWithOrders();
+    cluster.topics.get('orders')![1]!.leader = leader;
+    cluster.intercept = ({ api }) => {
+      if (api === 'ShareAcknowledge') throw new KafkaError('BROKER_NOT_AVAILABLE');
+    };
 
-  await expect(acknowledgeClaim(cluster, 'packers', claim, 'accept')).rejects.toMatchObject({ errorName: error });
-});
+    await expect(acknowledgeClaim(cluster, 'packers', claim, 'accept')).rejects.toMatchObject({ errorName: error });
+  },
+);
 
 test('a claim omits records beyond its memory limit, so that the worker cannot accept records that it never received', async () => {
   const cluster = clusterWithOrders();

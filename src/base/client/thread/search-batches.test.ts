@@ -84,15 +84,12 @@ test('an object with large integers is compared as JSON', () => {
   expect(matches({ where: ['$.a~99999999999999999999', '$.a.id=99999999999999999999'] }, { value })).toBe(true);
 });
 
-test.each([
-  'customer=NZ',
-  '$.customer',
-  '$customer=1',
-  '$.a..b=1',
-  '$.[0]=1',
-])('an invalid condition is an error that shows examples: %s', (text) => {
-  expect(() => createRecordFilter({ where: [text] })).toThrow(`such as $.customer.country=NZ or $.items[0].price>=5, not "${text}"`);
-});
+test.each(['customer=NZ', '$.customer', '$customer=1', '$.a..b=1', '$.[0]=1'])(
+  'an invalid condition is an error that shows examples: %s',
+  (text) => {
+    expect(() => createRecordFilter({ where: [text] })).toThrow(`such as $.customer.country=NZ or $.items[0].price>=5, not "${text}"`);
+  },
+);
 
 test.each([
   ['green TEA', true],

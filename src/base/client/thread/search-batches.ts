@@ -97,7 +97,7 @@ function* findMatches(reader: RecordReader, search: PreparedSearch, result: Sear
   const mayBeEncoded = (decoder !== undefined || findsCandidates) && mayNameSchemas(bytes);
   const decodes = decoder !== undefined && mayBeEncoded;
   const find = mayBeEncoded ? everyPosition : createFinder(filter, bytes);
-  for (let found = find(0); found < bytes.length && (yield* reader.next()); ) {
+  for (let found = find(0); found < bytes.length && (yield* reader.next());) {
     if (reader.end - start <= found) continue;
     found = find(reader.end - start);
     const { offset: current } = reader;

@@ -117,7 +117,7 @@ export class RecordStates {
       this.#foundAhead.push(Object.assign(transaction, { state, end: offset }));
       byProducer.delete(transaction.producerId);
     };
-    for (let bytes = 0; byProducer.size > 0 && bytes < maxLookAheadBytes; ) {
+    for (let bytes = 0; byProducer.size > 0 && bytes < maxLookAheadBytes;) {
       const fetched = await this.#fetch(position, offset, 'read_uncommitted', fetchBytes);
       const batches = fetched ? storedBatchesOf(fetched) : [];
       if (batches.length === 0) {

@@ -95,7 +95,7 @@ function formatObjectId(bytes: Buffer): string {
 /** Splits a sequence of DER elements. An element with an invalid length is cut off, or throws a RangeError. */
 export function elementsIn(bytes: Buffer): Element[] {
   const elements: Element[] = [];
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     let length = bytes[start + 1]!;
     let contentStart = start + 2;
     if (length >= 0x80) {

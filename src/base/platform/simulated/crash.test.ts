@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { SimulatedDisk } from './disk.ts';
 import type { CrashMode } from './disk-image.ts';
@@ -27,7 +27,7 @@ describe.each(crashModes)('power failure in crash mode %s', (mode) => {
   test('synced bytes survive, and each unsynced byte is kept, lost or reads as zero', async () => {
     const appends = fc.array(fc.record({ size: fc.integer({ min: 1, max: 1500 }), sync: fc.boolean() }), { maxLength: 12 });
     await fc.assert(
-      fc.asyncProperty(fc.nat(), appends, async (seed, steps) => {
+      fc.property(fc.nat(), appends, async (seed, steps) => {
         const { disk, file } = await createDiskWithFile(seed, '');
         let synced = 0;
         let byte = 0;
@@ -59,7 +59,7 @@ describe.each(crashModes)('power failure in crash mode %s', (mode) => {
       fc.record({ kind: fc.constant('sync' as const) }),
     );
     await fc.assert(
-      fc.asyncProperty(fc.nat(), fc.array(operation, { maxLength: 20 }), async (seed, operations) => {
+      fc.property(fc.nat(), fc.array(operation, { maxLength: 20 }), async (seed, operations) => {
         const { disk, file } = await createDiskWithFile(seed, '');
         let durable = file.readNow(0, 0);
         let touchedFrom = Number.POSITIVE_INFINITY;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { memoryDisk, SimulatedDisk } from './disk.ts';
 import { SeededRandom } from './random.ts';
@@ -172,13 +172,13 @@ test('a disk from memoryDisk() syncs immediately, and its crash() throws an erro
   expect(() => disk.crash('strict')).toThrow('cannot crash');
 });
 
-test('SparseBytes behaves like a byte array after random writes, truncations and extensions', () => {
+test('SparseBytes behaves like a byte array after random writes, truncations and extensions', async () => {
   const operation = fc.oneof(
     fc.record({ write: fc.integer({ min: 1, max: 70_000 }), at: fc.nat(140_000) }),
     fc.record({ resize: fc.nat(150_000) }),
     fc.record({ clear: fc.nat(70_000), at: fc.nat(140_000) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 15 }), (operations) => {
       const bytes = new SparseBytes();
       let model = Buffer.alloc(0);

@@ -200,7 +200,7 @@ export class FileImage {
    */
   #redoSectors(change: UnsyncedChange, after: readonly ByteRange[], random: SeededRandom): void {
     for (const { bytes, position } of after) {
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const next = Math.min(bytes.length, at + sectorSize - ((position + at) % sectorSize));
         const chance = random.below(8);
         const kept = chance < 4 ? next - at : chance === 4 ? random.below(next - at) : 0;

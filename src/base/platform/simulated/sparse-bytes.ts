@@ -76,7 +76,7 @@ export class SparseBytes {
 
   /** Yields the allocated ranges between two positions as views, without copying them. */
   *#allocatedRanges(position: number, end: number): Generator<ByteRange> {
-    for (let at = position; at < end; ) {
+    for (let at = position; at < end;) {
       const offset = at % blockSize;
       const count = Math.min(end - at, blockSize - offset);
       const bytes = this.#blocks[Math.floor(at / blockSize)]?.subarray(offset, offset + count);

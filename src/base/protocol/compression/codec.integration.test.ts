@@ -1,6 +1,6 @@
 import { randomFillSync } from 'node:crypto';
 import { constants, gzipSync, zstdCompressSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { KafkaError } from '../errors.ts';
 import { decompress } from '../testing.ts';
@@ -39,24 +39,25 @@ test('codecId returns the codec ids that Kafka stores in record batches', () => 
 });
 
 describe.each(codecs)('compression codec %s', (codec) => {
-  test('decompress returns the original data if the size limit equals the size of the data', () => {
-    fc.assert(
+  test('decompress returns the original data if the size limit equals the size of the data', async () => {
+    await fc.assert(
       fc.property(fc.oneof(compressibleBytes, fc.uint8Array()), (bytes) => {
         expect(decompress(codec, compress(codec, bytes), bytes.length).equals(bytes)).toBe(true);
       }),
     );
   });
 
-  test.each([
-    0, 1, 32_767, 32_768, 32_769, 65_535, 65_536, 65_537, 300_000,
-  ])('%i random bytes survive compression and decompression', (size) => {
-    const bytes = randomFillSync(Buffer.alloc(size));
+  test.each([0, 1, 32_767, 32_768, 32_769, 65_535, 65_536, 65_537, 300_000])(
+    '%i random bytes survive compression and decompression',
+    (size) => {
+      const bytes = randomFillSync(Buffer.alloc(size));
 
-    expect(decompress(codec, compress(codec, bytes), size).equals(bytes)).toBe(true);
-  });
+      expect(decompress(codec, compress(codec, bytes), size).equals(bytes)).toBe(true);
+    },
+  );
 
-  test('decompress throws MESSAGE_TOO_LARGE for compressed data above the size limit', () => {
-    fc.assert(
+  test('decompress throws MESSAGE_TOO_LARGE for compressed data above the size limit', async () => {
+    await fc.assert(
       fc.property(compressibleBytes, fc.nat(20_000), (bytes, bound) => {
         const expected = bytes.length > bound && codec !== 'none' ? 'MESSAGE_TOO_LARGE' : 'NONE';
 
@@ -90,13 +91,13 @@ describe.each(compressingCodecs)('decompressing malicious %s data', (codec) => {
     expect(errorNameOf(() => decompress(codec, Buffer.alloc(0), 100))).toBe('INVALID_RECORD');
   });
 
-  test('for random or corrupt input, decompress returns data within the size limit or throws a KafkaError', () => {
+  test('for random or corrupt input, decompress returns data within the size limit or throws a KafkaError', async () => {
     const good = compress(codec, Buffer.from('one two three four five six seven '.repeat(30)));
     const damaged = fc
       .array(fc.tuple(fc.nat(good.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 })
       .map((changes) => changes.reduce((bytes, [at, byte]) => bytes.fill(byte, at, at + 1), Buffer.from(good)));
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), damaged), (bytes) => {
         expect(['NONE', 'INVALID_RECORD', 'MESSAGE_TOO_LARGE']).toContain(
           errorNameOf(() => expect(decompress(codec, bytes, 5000).length).toBeLessThanOrEqual(5000)),

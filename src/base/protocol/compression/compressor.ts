@@ -30,7 +30,7 @@ export class Compressor {
 
   *write(bytes: Uint8Array): Steps<void> {
     const block = this.#block;
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (this.#blockLength === block.length) {
         this.#encodeBlock(false);
         yield;

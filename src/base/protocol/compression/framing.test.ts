@@ -1,5 +1,5 @@
 import { lz4Compress, lz4Decompress, snappyCompress, snappyDecompress } from '@platformatic/wasm-utils';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decompress } from '../testing.ts';
 import { wasmMemoryBytes } from '../wasm.ts';
@@ -69,8 +69,8 @@ test('decompress accepts a raw snappy block, as librdkafka sends it', () => {
   expect(decompressSnappy(snappyCompress(text), text.length)).toEqual(text);
 });
 
-test('decompress accepts raw snappy blocks that the WebAssembly module has compressed', () => {
-  fc.assert(
+test('decompress accepts raw snappy blocks that the WebAssembly module has compressed', async () => {
+  await fc.assert(
     // The test data is never empty, because the WebAssembly module may throw for empty input. Our codec never passes empty input.
     fc.property(fc.array(fc.uint8Array({ minLength: 1, maxLength: 300 }), { minLength: 1 }), (parts) => {
       const bytes = Buffer.concat([...parts, ...parts]);

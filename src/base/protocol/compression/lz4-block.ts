@@ -54,7 +54,7 @@ export class Lz4BlockDecoder {
    */
   *decode(from: number, to: number, maxBytes: number): Chunks {
     this.#at = from;
-    for (let bytesLeft = maxBytes, neededBytes = 0; ; ) {
+    for (let bytesLeft = maxBytes, neededBytes = 0; ;) {
       this.#makeRoom(neededBytes);
       const start = this.#written;
       neededBytes = this.#decodeSequences(to, start + bytesLeft);

@@ -84,7 +84,7 @@ class AccountFull {
  * @throws KafkaError MESSAGE_TOO_LARGE if the work needs more than half of the account
  */
 export function* withMemory<Result>(account: DecompressionAccount | undefined, work: (memory: MemoryLease) => Task<Result>): Task<Result> {
-  for (let reservedBytes = 0; ; ) {
+  for (let reservedBytes = 0; ;) {
     const memory = new MemoryLease(account, reservedBytes);
     try {
       return yield* work(memory);

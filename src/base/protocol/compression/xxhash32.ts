@@ -21,7 +21,7 @@ export class Xxhash32 {
   #length = 0;
 
   update(bytes: Uint8Array, from = 0, to = bytes.length): void {
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const size = this.#length % stripeBytes === 0 ? to - at - ((to - at) % stripeBytes) : 0;
       if (size > 0) {
         this.#mixStripes(bytes, at, (at += size));

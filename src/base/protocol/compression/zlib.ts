@@ -215,7 +215,7 @@ class Engine {
    */
   *write(input: Buffer, flush: number, output: Buffer): Generator<Buffer, number, void> {
     const stream = this.#stream;
-    for (let unread = input.length; ; ) {
+    for (let unread = input.length; ;) {
       stream._handle!.writeSync(flush, input, input.length - unread, unread, output, 0, output.length);
       if (stream.errored) throw new MalformedDataError(this.#codec, stream.errored.message, { cause: stream.errored });
       const room = stream._writeState[0]!;

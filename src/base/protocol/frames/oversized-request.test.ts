@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { metadata } from '../apis/metadata.ts';
 import { produce } from '../apis/produce.ts';
@@ -25,21 +25,22 @@ function read(frame: Buffer, chunkBytes = frame.length): Buffer[] | undefined {
   return request.response;
 }
 
-test.each([
-  3, 8, 9, 12, 13,
-])('each partition of an oversized Produce request v%i gets MESSAGE_TOO_LARGE, no matter how the bytes are chunked', (version) => {
-  const partitionResponses = [0, 1, 2].map((index) => ({ index, errorCode: 'MESSAGE_TOO_LARGE' }));
-  const topic = { ...(version >= 13 ? { topicId } : { name: 'bücher' }), partitionResponses };
+test.each([3, 8, 9, 12, 13])(
+  'each partition of an oversized Produce request v%i gets MESSAGE_TOO_LARGE, no matter how the bytes are chunked',
+  async (version) => {
+    const partitionResponses = [0, 1, 2].map((index) => ({ index, errorCode: 'MESSAGE_TOO_LARGE' }));
+    const topic = { ...(version >= 13 ? { topicId } : { name: 'bücher' }), partitionResponses };
 
-  fc.assert(
-    fc.property(fc.integer({ min: 1, max: 700 }), (chunkBytes) => {
-      const frame = Buffer.concat(read(produceFrame(version), chunkBytes)!).subarray(4);
+    await fc.assert(
+      fc.property(fc.integer({ min: 1, max: 700 }), (chunkBytes) => {
+        const frame = Buffer.concat(read(produceFrame(version), chunkBytes)!).subarray(4);
 
-      expect(decodeResponse(produce, version, frame)).toMatchObject({ correlationId: 7, response: { responses: [topic, topic] } });
-    }),
-    { numRuns: 20 },
-  );
-});
+        expect(decodeResponse(produce, version, frame)).toMatchObject({ correlationId: 7, response: { responses: [topic, topic] } });
+      }),
+      { numRuns: 20 },
+    );
+  },
+);
 
 test('an oversized request gets no response if it has acks=0 or is truncated', () => {
   expect([read(produceFrame(9, { acks: 0 })), read(produceFrame(9).subarray(0, -10))]).toEqual([undefined, undefined]);

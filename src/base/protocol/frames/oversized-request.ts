@@ -34,7 +34,7 @@ export class OversizedRequest {
 
   /** Adds the next bytes of the frame. @throws ProtocolError if it is not a valid Produce request, or has too many partitions */
   push(bytes: Buffer): void {
-    for (let at = 0; !this.#step.done; ) {
+    for (let at = 0; !this.#step.done;) {
       const needed = this.#step.value;
       const part = bytes.subarray(at, at + Math.abs(needed) - this.#stepBytes);
       at += part.length;

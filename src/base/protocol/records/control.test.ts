@@ -67,8 +67,9 @@ test('readEndTransactionMarker returns undefined for control records that do not
   expect(readEndTransactionMarker({ key: controlRecordKey('LEADER_CHANGE'), value: Buffer.alloc(6) })).toBeUndefined();
 });
 
-test.each([{ value: null }, { value: Buffer.alloc(5) }])('readEndTransactionMarker throws INVALID_RECORD for the value $value', ({
-  value,
-}) => {
-  expect(() => readEndTransactionMarker({ key: controlRecordKey('ABORT'), value })).toThrow(/version and a coordinator epoch/);
-});
+test.each([{ value: null }, { value: Buffer.alloc(5) }])(
+  'readEndTransactionMarker throws INVALID_RECORD for the value $value',
+  ({ value }) => {
+    expect(() => readEndTransactionMarker({ key: controlRecordKey('ABORT'), value })).toThrow(/version and a coordinator epoch/);
+  },
+);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Codec } from '../compression/codec.ts';
 import { summarize } from '../testing.ts';
@@ -12,7 +12,7 @@ const codecs: Codec[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 const compressingCodecs = codecs.slice(1);
 const helloBatch = buildRecordBatch({ records: [{ key: 'greeting', value: 'Hello', timestamp: 1000 }, { value: 'World' }] });
 
-test.each(codecs)('records survive encoding and decoding with compression %s', (compression) => {
+test.each(codecs)('records survive encoding and decoding with compression %s', async (compression) => {
   const anyBatch = fc.record({
     records: fc.array(arbitraryRecord, { minLength: 1, maxLength: 30 }),
     baseOffset: fc.bigInt({ min: 0n, max: 2n ** 62n }),
@@ -22,7 +22,7 @@ test.each(codecs)('records survive encoding and decoding with compression %s', (
     baseSequence: fc.nat(),
     isTransactional: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(anyBatch, (input) => {
       const batch = new RecordBatch(buildRecordBatch({ ...input, compression }));
 
@@ -339,8 +339,8 @@ describe('decoding malformed records', () => {
     expect(errorNameOf(() => [...batch.records()])).toBe('INVALID_RECORD');
   });
 
-  test('for random bytes, records() and summarize() either both succeed or both throw the same KafkaError', () => {
-    fc.assert(
+  test('for random bytes, records() and summarize() either both succeed or both throw the same KafkaError', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(5), fc.nat(4), (bytes, count, codec) => {
         const batch = new RecordBatch(
           withModifiedBytes(withRecordData(one, bytes), (copy) => {
@@ -359,8 +359,8 @@ describe('decoding malformed records', () => {
     );
   });
 
-  test('summarize() returns the lowest and highest timestamp, and whether a key is missing', () => {
-    fc.assert(
+  test('summarize() returns the lowest and highest timestamp, and whether a key is missing', async () => {
+    await fc.assert(
       fc.property(fc.array(arbitraryRecord, { minLength: 1, maxLength: 20 }), (records) => {
         const timestamps = records.map(({ timestamp }) => timestamp).sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
 
@@ -375,15 +375,16 @@ describe('decoding malformed records', () => {
     );
   });
 
-  test.each(
-    compressingCodecs,
-  )('a %s decompression bomb passes validateForProduce, but decompressing its records throws MESSAGE_TOO_LARGE', (compression) => {
-    const bomb = buildRecordBatch({ compression, records: [{ value: Buffer.alloc(4 * 1024 * 1024) }] });
-    const batch = new RecordBatch(bomb);
+  test.each(compressingCodecs)(
+    'a %s decompression bomb passes validateForProduce, but decompressing its records throws MESSAGE_TOO_LARGE',
+    (compression) => {
+      const bomb = buildRecordBatch({ compression, records: [{ value: Buffer.alloc(4 * 1024 * 1024) }] });
+      const batch = new RecordBatch(bomb);
 
-    expect(errorNameOf(() => batch.validateForProduce())).toBe('NONE');
-    expect(errorNameOf(() => summarize(batch, 1024 * 1024))).toBe('MESSAGE_TOO_LARGE');
-  });
+      expect(errorNameOf(() => batch.validateForProduce())).toBe('NONE');
+      expect(errorNameOf(() => summarize(batch, 1024 * 1024))).toBe('MESSAGE_TOO_LARGE');
+    },
+  );
 
   test.each(compressingCodecs)('records() throws INVALID_RECORD for invalid %s data', (compression) => {
     const header = buildRecordBatch({ compression, records: [{ value: 'x' }] });

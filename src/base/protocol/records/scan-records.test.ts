@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { summarize } from '../testing.ts';
 import { buildRecordBatch } from './build.ts';
@@ -66,8 +66,8 @@ function scansAll(bytes: Buffer, count: number): boolean {
   return new RecordScan().scan(content, 0, count) === count && content.at === bytes.length;
 }
 
-test('the fast scan accepts ordinary records without falling back to the slower RecordReader', () => {
-  fc.assert(fc.property(arbitraryRecords, (records) => scansAll(encode(records).bytes, records.length)));
+test('the fast scan accepts ordinary records without falling back to the slower RecordReader', async () => {
+  await fc.assert(fc.property(arbitraryRecords, (records) => scansAll(encode(records).bytes, records.length)));
 });
 
 test('the scan accepts a value of 128 KiB and offset deltas of three bytes', () => {
@@ -84,13 +84,13 @@ test.each([
   expect(scansAll(Buffer.of(2 * record.length, ...record), 1)).toBe(false);
 });
 
-test('for records with a wrong or overlong varint, the batch summary agrees with the decoded records', () => {
+test('for records with a wrong or overlong varint, the batch summary agrees with the decoded records', async () => {
   const arbitraryDamage = fc.record({
     varint: fc.nat(16),
     add: fc.integer({ min: -3, max: 3 }),
     padding: fc.constantFrom(0, 0, 0, 1, 2, 5),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(arbitraryRecords, arbitraryDamage, fc.constantFrom(0, 0, 0, 0, 1), (records, damage, cutBytes) => {
       const { bytes, recordBytes } = encode(records, damage);
       const header = buildRecordBatch({ records: [{ value: null }], lastOffsetDelta: records.length, timestamp: 1_700_000_000_000n });

@@ -139,7 +139,7 @@ export function skipRecords(
     const end = at + (size >>> 1);
     if (size & 1 || end > chunkEnd) break;
     // Skip the attributes and the timestamp.
-    for (at += 2; at < end && bytes[at - 1]! >= 0x80; ) at++;
+    for (at += 2; at < end && bytes[at - 1]! >= 0x80;) at++;
     if (at >= end) break;
     const zigzag = readZigzag(bytes, at);
     const delta = zigzag >>> 1;

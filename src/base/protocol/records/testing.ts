@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { crc32c } from '../crc32c.ts';
 import { type ErrorName, KafkaError } from '../errors.ts';
 import type { RecordInput } from './build.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sizeOfVarint, sizeOfVarlong, VarintReader, writeVarint, writeVarlong } from './varint.ts';
 
@@ -24,8 +24,8 @@ test.each([
   expect(createReader(bytes).varint()).toBe(value);
 });
 
-test('every int32 survives encoding and decoding as a varint', () => {
-  fc.assert(
+test('every int32 survives encoding and decoding as a varint', async () => {
+  await fc.assert(
     fc.property(fc.integer(), (value) => {
       const target = new Uint8Array(sizeOfVarint(value));
 
@@ -35,11 +35,11 @@ test('every int32 survives encoding and decoding as a varint', () => {
   );
 });
 
-test('every int64 survives encoding and decoding as a varlong', () => {
+test('every int64 survives encoding and decoding as a varlong', async () => {
   const edges = [-(2n ** 63n), 2n ** 63n - 1n, 2n ** 48n, -(2n ** 48n) - 1n, 2n ** 53n, -(2n ** 31n), 2n ** 31n].map((edge) =>
     fc.constant(edge),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), fc.maxSafeInteger().map(BigInt), ...edges), (value) => {
       for (const given of Number.isSafeInteger(Number(value)) ? [value, Number(value)] : [value]) {
         const target = new Uint8Array(sizeOfVarlong(given));

@@ -5,19 +5,7 @@ import { everyVersion, intersectVersions, parseVersions, type VersionRange } fro
 /** Type of a field in Kafka's protocol. */
 export type FieldKind = ScalarKind | 'array' | 'struct';
 export type ScalarKind =
-  | 'int8'
-  | 'int16'
-  | 'int32'
-  | 'int64'
-  | 'uint16'
-  | 'uint32'
-  | 'float64'
-  | 'bool'
-  | 'string'
-  | 'bytes'
-  | 'records'
-  | 'uuid'
-  | 'errorCode';
+  'int8' | 'int16' | 'int32' | 'int64' | 'uint16' | 'uint32' | 'float64' | 'bool' | 'string' | 'bytes' | 'records' | 'uuid' | 'errorCode';
 
 /** Options of a field. Their names and the syntax of version ranges are the same as in Kafka's message definitions. */
 export interface FieldOptions<T> {

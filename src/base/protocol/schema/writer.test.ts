@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Reader } from './reader.ts';
 import { Writer } from './writer.ts';
@@ -9,7 +9,7 @@ function encodeWith(write: (writer: Writer) => void): string {
   return Buffer.concat(writer.finish()).toString('hex');
 }
 
-test('values are read back unchanged, even if the writer has split them between two chunks', () => {
+test('values are read back unchanged, even if the writer has split them between two chunks', async () => {
   const value = fc.oneof(
     fc.record({ type: fc.constant('int8' as const), value: fc.integer({ min: -128, max: 127 }) }),
     fc.record({ type: fc.constant('int32' as const), value: fc.integer() }),
@@ -21,7 +21,7 @@ test('values are read back unchanged, even if the writer has split them between 
     fc.record({ type: fc.constantFrom('string' as const, 'compactString' as const), value: fc.string({ maxLength: 50 }) }),
     fc.record({ type: fc.constant('bytes' as const), value: fc.nat(3000).map((size) => Buffer.alloc(size, size)) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(value, { maxLength: 300, size: 'max' }), (values) => {
       const writer = new Writer();
 

@@ -29,7 +29,7 @@ export function* findIncompatibilities(reader: AvroType, writer: AvroType, reade
   // Keep the unfinished comparisons on an explicit stack, because recursion over a long chain of named types would overflow the call stack.
   const open = [checker.compare({ reader, writer, path: undefined })];
   let problems = compatible;
-  for (let nextPause = 0; open.length > 0; ) {
+  for (let nextPause = 0; open.length > 0;) {
     if (++checker.work > schemaLimits.maxComparisonWork) return [tooComplex];
     if (checker.work > nextPause) {
       nextPause = checker.work + 1000;

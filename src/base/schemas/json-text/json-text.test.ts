@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { finishSteps } from '#util';
 import * as json from './index.ts';
@@ -12,7 +12,7 @@ test('printing keeps the order of keys and the text of numbers', () => {
   expect(json.printJson(parse('{"b":{"d":1,"c":2},"a":0,"a":3}'), { sortsKeys: true })).toBe('{"a":3,"b":{"c":2,"d":1}}');
 });
 
-test('the parser accepts the same texts as JSON.parse', () => {
+test('the parser accepts the same texts as JSON.parse', async () => {
   const tokens = fc.constantFrom(...'{ } [ ] , : " "a" "a": \\ \\u00e9 0 1 - . e true nul null / \n \x01'.split(' '), ' ');
   const texts = fc.oneof(
     fc.json(),
@@ -29,7 +29,7 @@ test('the parser accepts the same texts as JSON.parse', () => {
     const printed = outcome(() => json.printJson(parse(text)));
     expect(printed === undefined ? undefined : JSON.parse(printed as string)).toEqual(outcome(() => JSON.parse(text)));
   });
-  fc.assert(property, { numRuns: 2000 });
+  await fc.assert(property, { numRuns: 2000 });
 });
 
 test.each([
@@ -57,7 +57,7 @@ test.each([
   expect(json.decimalFromJson(parse(text), scale)).toBe(expected);
 });
 
-test('numbers and times survive a round trip', () => {
+test('numbers and times survive a round trip', async () => {
   const read = (text: string, parseText: (text: string) => unknown) => (text[0] === '"' ? parseText(JSON.parse(text)) : BigInt(text));
   const property = fc.property(fc.bigInt(-(2n ** 63n), 2n ** 63n), fc.constantFrom(0, 3, 6, 9), fc.float(), (value, digits, float) => {
     expect(json.decimalFromJson(parse(json.decimalToJson(value, digits - 3)), digits - 3)).toBe(value);
@@ -66,7 +66,7 @@ test('numbers and times survive a round trip', () => {
     expect(read(json.timeOfDayToJson(value, digits), (text) => json.parseTimeOfDay(text, digits))).toBe(value);
     expect(Math.fround(json.doubleFromJson(parse(json.floatToJson(float)))!)).toBe(float);
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
 test('times are ISO 8601, and are never rounded', () => {

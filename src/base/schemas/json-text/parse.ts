@@ -54,7 +54,7 @@ class JsonParser {
 
   *parse(): Steps<JsonNode> {
     const root = this.#startValue();
-    for (let count = 1; this.#open.length > 0; ) {
+    for (let count = 1; this.#open.length > 0;) {
       if (!this.#continueOpenNode()) continue;
       if (++count % 1024 === 0) yield;
     }

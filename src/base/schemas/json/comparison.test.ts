@@ -109,15 +109,15 @@ test('LENIENT allows adding and removing optional properties, and nothing else',
   expect(rulesOf(closed({}), closed({ a: string }, required), true)).toEqual(['PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL a']);
 });
 
-test.each([
-  true,
-  false,
-])('the error for a property that only one open JSON schema declares suggests two fixes (readerIsNew: %s)', (readerIsNew) => {
-  const [found] = compare(parse(open({ a: string })), parse(open({})), { readerIsNew });
+test.each([true, false])(
+  'the error for a property that only one open JSON schema declares suggests two fixes (readerIsNew: %s)',
+  (readerIsNew) => {
+    const [found] = compare(parse(open({ a: string })), parse(open({})), { readerIsNew });
 
-  expect(found!.problem).toMatch(readerIsNew ? /^The new schema declares the property/ : /^The old schema declares the property/);
-  expect(found!.fix).toMatch(/compatibilityPolicy to LENIENT.*"additionalProperties": false/);
-});
+    expect(found!.problem).toMatch(readerIsNew ? /^The new schema declares the property/ : /^The old schema declares the property/);
+    expect(found!.fix).toMatch(/compatibilityPolicy to LENIENT.*"additionalProperties": false/);
+  },
+);
 
 test('the suggested fix changes the new schema, whether it is the reader or the writer', () => {
   const [reader, writer] = [parse({ maxLength: 5 }), parse({ maxLength: 9 })];

@@ -148,24 +148,18 @@ describe('validation', () => {
     expect(finishSteps(schema.findIgnoredPattern!())).toBeUndefined();
   });
 
-  test.each([
-    'a(?=b)',
-    '^(?=b)|c',
-    '^(?=b)?c',
-    '^(?=(?!a))',
-    '^(b)\\1',
-    '(?i)^b',
-    '^b++',
-    '^(b{100}){100}',
-  ])('the pattern %s, which RE2 does not support, causes no validation errors', (pattern) => {
-    const others = [{ not: { pattern } }, { oneOf: [{ pattern }, string] }, { if: { pattern }, else: false }];
-    const schema = parse({ pattern, allOf: others, maxLength: 1 });
+  test.each(['a(?=b)', '^(?=b)|c', '^(?=b)?c', '^(?=(?!a))', '^(b)\\1', '(?i)^b', '^b++', '^(b{100}){100}'])(
+    'the pattern %s, which RE2 does not support, causes no validation errors',
+    (pattern) => {
+      const others = [{ not: { pattern } }, { oneOf: [{ pattern }, string] }, { if: { pattern }, else: false }];
+      const schema = parse({ pattern, allOf: others, maxLength: 1 });
 
-    expect(errorOf(schema, '"a"')).toBeUndefined();
-    expect(errorOf(schema, '"aa"')).toBe('expected at most 1 character, but found 2');
-    expect(finishSteps(schema.findIgnoredPattern!())).toBe(JSON.stringify(pattern));
-    expect(errorOf(parse({ patternProperties: { [pattern]: false }, additionalProperties: false }), { a: 1 })).toBeUndefined();
-  });
+      expect(errorOf(schema, '"a"')).toBeUndefined();
+      expect(errorOf(schema, '"aa"')).toBe('expected at most 1 character, but found 2');
+      expect(finishSteps(schema.findIgnoredPattern!())).toBe(JSON.stringify(pattern));
+      expect(errorOf(parse({ patternProperties: { [pattern]: false }, additionalProperties: false }), { a: 1 })).toBeUndefined();
+    },
+  );
 
   test('encoding and decoding keep all digits, and check the value', () => {
     const schema = parse({ items: { type: 'number' } });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { finishSteps } from '#util';
 import { PayloadError, RegistryError } from '../model/errors.ts';
@@ -64,15 +64,15 @@ function checkPayload(schema: ParsedSchema, payload: Buffer): void {
 }
 
 describe('mutated input is rejected with the right error, or survives the round trip', () => {
-  test('text', () => {
+  test('text', async () => {
     const extraTokens = '__proto__ map group stream max 0 -1 536870912 1e999 "\\0" optional required repeated default map_entry';
-    fc.assert(fc.property(fc.oneof(...texts.map((text) => mutatedText(text, extraTokens))), fc.boolean(), checkSchema), runs);
+    await fc.assert(fc.property(fc.oneof(...texts.map((text) => mutatedText(text, extraTokens))), fc.boolean(), checkSchema), runs);
   });
 
-  test('descriptors', () => {
+  test('descriptors', async () => {
     const descriptors = texts.map((text) => mutatedBytes(Buffer.from(descriptorOf(parse(text)), 'base64')));
     const encoded = fc.oneof(...descriptors).map((descriptor) => descriptor.toString('base64'));
-    fc.assert(fc.property(encoded, fc.boolean(), checkSchema), runs);
+    await fc.assert(fc.property(encoded, fc.boolean(), checkSchema), runs);
   });
 
   const messages = [
@@ -81,21 +81,21 @@ describe('mutated input is rejected with the right error, or survives the round 
     { schema: parse(samples.editions), name: 'next.Event' },
   ];
 
-  test.each(messages)('payloads of $name', ({ schema, name }) => {
+  test.each(messages)('payloads of $name', async ({ schema, name }) => {
     const payloads = mutatedBytes(schema.encode(schema.example(name), name));
-    fc.assert(
+    await fc.assert(
       fc.property(payloads, (payload) => checkPayload(schema, payload)),
       runs,
     );
   });
 
-  test.each(messages)('JSON of $name', ({ schema, name }) => {
+  test.each(messages)('JSON of $name', async ({ schema, name }) => {
     const json = mutatedText(schema.example(name), 'null -0 1e400 1e30 0.5 {} [] "__proto__" "@type" "@unknown" "CAE=" "\\ud800" "NaN"');
     const property = fc.property(json, (json) => {
       const payload = unlessRejected(PayloadError, () => schema.encode(json, name));
       if (payload !== undefined) checkPayload(schema, payload);
     });
-    fc.assert(property, runs);
+    await fc.assert(property, runs);
   });
 });
 

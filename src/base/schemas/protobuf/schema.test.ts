@@ -91,16 +91,16 @@ enum E {
     });
   });
 
-  test.each([
-    false,
-    true,
-  ])('the canonical text keeps the order of nested messages relative to map entries, with normalize=%s', (normalize) => {
-    const schema = parse(proto3('message M { message A {} map<bool, A> b = 2; message C {} map<bool, A> d = 1; message E {} }'));
+  test.each([false, true])(
+    'the canonical text keeps the order of nested messages relative to map entries, with normalize=%s',
+    (normalize) => {
+      const schema = parse(proto3('message M { message A {} map<bool, A> b = 2; message C {} map<bool, A> d = 1; message E {} }'));
 
-    const { nestedType } = readDescriptor(descriptorOf(parse(textOf(schema, normalize)))).messageType[0]!;
+      const { nestedType } = readDescriptor(descriptorOf(parse(textOf(schema, normalize)))).messageType[0]!;
 
-    expect(nestedType.map(({ name }) => name.replace(/.Entry/, 'map'))).toEqual(['A', 'map', 'C', 'map', 'E']);
-  });
+      expect(nestedType.map(({ name }) => name.replace(/.Entry/, 'map'))).toEqual(['A', 'map', 'C', 'map', 'E']);
+    },
+  );
 
   test('the canonical text turns an explicit map entry message, as other registries print it, into a map field', () => {
     const entry = 'message TagsEntry { option map_entry = true; string key = 1; int32 value = 2; }';

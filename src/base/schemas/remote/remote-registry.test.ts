@@ -136,21 +136,20 @@ test.each([
   { retryAfterMs: undefined, refusals: 2, sentAtMs: [0, 1000, 3000], result: ['s'] },
   { retryAfterMs: 2000, refusals: 9, sentAtMs: [0, 2000, 4000], result: 429 },
   { retryAfterMs: 3_600_000, refusals: 1, sentAtMs: [0], result: 429 },
-])('after status 429 with Retry-After $retryAfterMs ms, requests are sent at $sentAtMs', async ({
-  retryAfterMs,
-  refusals,
-  ...expected
-}) => {
-  const world = new SimulatedWorld({ seed: 1 });
-  const { clock } = world.node('client').platform;
-  const [startedAt, sentAtMs] = [clock.monotonic(), [] as number[]];
-  const limited = { ...failure(429), ...(retryAfterMs && { retryAfterMs }) };
-  const { registry } = connect(
-    () => (sentAtMs.push(Math.round((clock.monotonic() - startedAt) / 100) * 100) > refusals ? ok(['s']) : limited),
-    { clock },
-  );
+])(
+  'after status 429 with Retry-After $retryAfterMs ms, requests are sent at $sentAtMs',
+  async ({ retryAfterMs, refusals, ...expected }) => {
+    const world = new SimulatedWorld({ seed: 1 });
+    const { clock } = world.node('client').platform;
+    const [startedAt, sentAtMs] = [clock.monotonic(), [] as number[]];
+    const limited = { ...failure(429), ...(retryAfterMs && { retryAfterMs }) };
+    const { registry } = connect(
+      () => (sentAtMs.push(Math.round((clock.monotonic() - startedAt) / 100) * 100) > refusals ? ok(['s']) : limited),
+      { clock },
+    );
 
-  const result = await world.finish(registry.listSubjects().catch((error) => error.status));
+    const result = await world.finish(registry.listSubjects().catch((error) => error.status));
 
-  expect({ sentAtMs, result }).toEqual(expected);
-});
+    expect({ sentAtMs, result }).toEqual(expected);
+  },
+);

@@ -210,7 +210,7 @@ export class RemoteRegistry implements SchemaRegistry {
         if (limit === 1 || !error.is('SCHEMA_TOO_LARGE')) throw error;
         return readPage(offset, Math.ceil(limit / 8));
       });
-    for (let offset = 0, length = 0; length <= maxListedLength; ) {
+    for (let offset = 0, length = 0; length <= maxListedLength;) {
       const page = listOf(await readPage(offset, pageSize), versionOf);
       const knownCount = versions.size;
       for (const version of page) {

@@ -33,17 +33,18 @@ test.each([
     cache: 32,
     groups: 64,
   },
-])('the memory limits are $requests MiB for requests, $cache MiB for the batch cache, $groups MiB for groups: $because', ({
-  properties,
-  available,
-  requests,
-  cache,
-  groups,
-}) => {
-  const limits = readMemoryLimits(configsWith(properties), available);
+])(
+  'the memory limits are $requests MiB for requests, $cache MiB for the batch cache, $groups MiB for groups: $because',
+  ({ properties, available, requests, cache, groups }) => {
+    const limits = readMemoryLimits(configsWith(properties), available);
 
-  expect(limits).toMatchObject({ requestBytes: requests * MiB, storage: { tailCacheBytes: cache * MiB }, coordinatorBytes: groups * MiB });
-});
+    expect(limits).toMatchObject({
+      requestBytes: requests * MiB,
+      storage: { tailCacheBytes: cache * MiB },
+      coordinatorBytes: groups * MiB,
+    });
+  },
+);
 
 test('the log cleaner gets at most an eighth of the memory', () => {
   const configs = configsWith({});

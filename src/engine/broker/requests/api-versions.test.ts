@@ -29,19 +29,20 @@ describe('ApiVersions', () => {
     expect(supportedVersionsOf(broker.dispatcher.handlers[0]!)[0]).toBe(3);
   });
 
-  test.each([
-    3, 4, 5,
-  ])('ApiVersions v%i omits features with minimum version 0, because they break older Java clients (KAFKA-17011)', async (version) => {
-    const broker = await TestBroker.start();
+  test.each([3, 4, 5])(
+    'ApiVersions v%i omits features with minimum version 0, because they break older Java clients (KAFKA-17011)',
+    async (version) => {
+      const broker = await TestBroker.start();
 
-    const response = await broker.send(apiVersions, version, clientSoftware);
+      const response = await broker.send(apiVersions, version, clientSoftware);
 
-    expect(response.supportedFeatures.some(({ minVersion }) => minVersion === 0)).toBe(version >= 4);
-    expect(response.supportedFeatures.some(({ name }) => name === 'metadata.version')).toBe(true);
-    expect(response.finalizedFeatures.map(({ name }) => name)).toContain('metadata.version');
-    expect(response.finalizedFeaturesEpoch).toBe(broker.image.offset);
-    expect(response.supportedFeatures.filter(({ maxVersion }) => maxVersion === 0)).toEqual([]);
-  });
+      expect(response.supportedFeatures.some(({ minVersion }) => minVersion === 0)).toBe(version >= 4);
+      expect(response.supportedFeatures.some(({ name }) => name === 'metadata.version')).toBe(true);
+      expect(response.finalizedFeatures.map(({ name }) => name)).toContain('metadata.version');
+      expect(response.finalizedFeaturesEpoch).toBe(broker.image.offset);
+      expect(response.supportedFeatures.filter(({ maxVersion }) => maxVersion === 0)).toEqual([]);
+    },
+  );
 
   test.each([
     { name: '', version: '1', because: 'the name is empty' },
@@ -51,31 +52,28 @@ describe('ApiVersions', () => {
     { name: 'te st', version: '1', because: 'it has a space' },
     { name: 'test\n', version: '1', because: 'it has a line break' },
     { name: `a${'-'.repeat(30_000)}`, version: '1', because: 'it is long and invalid, which must not cause slow matching' },
-  ])('ApiVersions rejects the name or version of the client software when $because', async ({
-    name: clientSoftwareName,
-    version: clientSoftwareVersion,
-  }) => {
-    const broker = await TestBroker.start();
+  ])(
+    'ApiVersions rejects the name or version of the client software when $because',
+    async ({ name: clientSoftwareName, version: clientSoftwareVersion }) => {
+      const broker = await TestBroker.start();
 
-    const response = await broker.send(apiVersions, 3, { clientSoftwareName, clientSoftwareVersion });
+      const response = await broker.send(apiVersions, 3, { clientSoftwareName, clientSoftwareVersion });
 
-    expect([response.errorCode, response.apiKeys]).toEqual(['INVALID_REQUEST', []]);
-    expect(broker.client.clientSoftware).toBeUndefined();
-  });
+      expect([response.errorCode, response.apiKeys]).toEqual(['INVALID_REQUEST', []]);
+      expect(broker.client.clientSoftware).toBeUndefined();
+    },
+  );
 
-  test.each([
-    'a',
-    'apache-kafka-java',
-    'franz-go',
-    'librdkafka',
-    'kgo1.22',
-  ])('ApiVersions stores the client software name %s with the connection', async (name) => {
-    const broker = await TestBroker.start();
+  test.each(['a', 'apache-kafka-java', 'franz-go', 'librdkafka', 'kgo1.22'])(
+    'ApiVersions stores the client software name %s with the connection',
+    async (name) => {
+      const broker = await TestBroker.start();
 
-    await broker.send(apiVersions, 3, { clientSoftwareName: name, clientSoftwareVersion: '2.0' });
+      await broker.send(apiVersions, 3, { clientSoftwareName: name, clientSoftwareVersion: '2.0' });
 
-    expect(broker.client.clientSoftware).toEqual({ name, version: '2.0' });
-  });
+      expect(broker.client.clientSoftware).toEqual({ name, version: '2.0' });
+    },
+  );
 
   test.each([
     { requested: { clusterId, nodeId: 1 }, expected: 'NONE' },

@@ -52,17 +52,17 @@ test.each([
   { errorCode: 'NON_EMPTY_GROUP', lines: ['delete group a', 'rejected delete group b: NON_EMPTY_GROUP'] },
   { errorCode: 'REQUEST_TIMED_OUT', lines: ['delete group a,delete group b (unconfirmed: REQUEST_TIMED_OUT)'] },
   { errorCode: 'GROUP_AUTHORIZATION_FAILED', lines: ['delete group a'] },
-])('a change with the result $errorCode is logged as $lines, regardless of the order of results in the response', ({
-  errorCode,
-  lines,
-}) => {
-  const results = [
-    { groupId: 'b', errorCode },
-    { groupId: 'a', errorCode: 'NONE' },
-  ];
+])(
+  'a change with the result $errorCode is logged as $lines, regardless of the order of results in the response',
+  ({ errorCode, lines }) => {
+    const results = [
+      { groupId: 'b', errorCode },
+      { groupId: 'a', errorCode: 'NONE' },
+    ];
 
-  expect(linesOf(deleteGroups, { groupsNames: ['a', 'b'] }, { results })).toEqual(lines);
-});
+    expect(linesOf(deleteGroups, { groupsNames: ['a', 'b'] }, { results })).toEqual(lines);
+  },
+);
 
 test('the audit log shows a config change without its value, even if a duplicate in the same request is rejected', () => {
   const resource = { resourceType: 2, resourceName: 'orders', configs: [{ name: 'retention.ms', configOperation: 0, value: 'secret' }] };

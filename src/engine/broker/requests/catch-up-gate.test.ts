@@ -51,41 +51,40 @@ describe.each([
   { api: shareGroupHeartbeat, version: 1, feature: 'share.version' },
   { api: shareFetch, version: 2, feature: 'share.version' },
   { api: streamsGroupHeartbeat, version: 0, feature: 'streams.version' },
-])('a restarted broker waits for the metadata log before it checks $api.name against the level of $feature', ({
-  api,
-  version,
-  feature,
-}) => {
-  const body = { groupId: 'workers', memberId: 'a', memberEpoch: 1 };
+])(
+  'a restarted broker waits for the metadata log before it checks $api.name against the level of $feature',
+  ({ api, version, feature }) => {
+    const body = { groupId: 'workers', memberId: 'a', memberEpoch: 1 };
 
-  test.each([
-    {
-      source: 'a client',
-      request: async ({ send }: RestartedBroker) => decodeFrame<Api>(api, version, await send<Api>(api, version, body)),
-    },
-    {
-      source: 'another broker',
-      request: async ({ dispatcher }: RestartedBroker) => {
-        const frame = Buffer.concat(encodeRequest<Api>(api, version, { correlationId: 1, clientId: 'test' }, body)).subarray(4);
-        return decodeResponse<Api>(api, version, (await dispatcher.dispatchForwarded(frame, caller))!).response;
+    test.each([
+      {
+        source: 'a client',
+        request: async ({ send }: RestartedBroker) => decodeFrame<Api>(api, version, await send<Api>(api, version, body)),
       },
-    },
-    {
-      source: 'its own HTTP API',
-      request: ({ dispatcher }: RestartedBroker) =>
-        dispatcher.dispatchLocal<Api>(api, withDefaults((api as Api).request, body) as never, caller),
-    },
-  ])('in a request from $source', async ({ request }) => {
-    const restarted = await restartBroker();
-    const response = request(restarted);
-    restarted.broker.commitMetadata({ name: 'FeatureLevelRecord', value: { name: feature, featureLevel: 1 } });
-    await restarted.broker.waitUntilApplied();
+      {
+        source: 'another broker',
+        request: async ({ dispatcher }: RestartedBroker) => {
+          const frame = Buffer.concat(encodeRequest<Api>(api, version, { correlationId: 1, clientId: 'test' }, body)).subarray(4);
+          return decodeResponse<Api>(api, version, (await dispatcher.dispatchForwarded(frame, caller))!).response;
+        },
+      },
+      {
+        source: 'its own HTTP API',
+        request: ({ dispatcher }: RestartedBroker) =>
+          dispatcher.dispatchLocal<Api>(api, withDefaults((api as Api).request, body) as never, caller),
+      },
+    ])('in a request from $source', async ({ request }) => {
+      const restarted = await restartBroker();
+      const response = request(restarted);
+      restarted.broker.commitMetadata({ name: 'FeatureLevelRecord', value: { name: feature, featureLevel: 1 } });
+      await restarted.broker.waitUntilApplied();
 
-    restarted.gate.open();
+      restarted.gate.open();
 
-    expect(await restarted.broker.done(response)).not.toMatchObject({ errorCode: 'UNSUPPORTED_VERSION' });
-  });
-});
+      expect(await restarted.broker.done(response)).not.toMatchObject({ errorCode: 'UNSUPPORTED_VERSION' });
+    });
+  },
+);
 
 test('a request of the HTTP API fails with a retriable error after 3 s if the broker has not caught up with the metadata log', async () => {
   const { broker, dispatcher } = await restartBroker();

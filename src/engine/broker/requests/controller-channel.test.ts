@@ -92,15 +92,15 @@ describe('Requests to the controller', () => {
     expect(sent).toHaveLength(2);
   });
 
-  test.each([
-    'ECONNRESET',
-    'ETIMEDOUT',
-  ])('a request to the controller is not retried after %s, because it may have taken effect', async (code) => {
-    const { sendRequest, sent } = startChannel([new NetworkError(code, 'lost'), producerIdsResponse]);
+  test.each(['ECONNRESET', 'ETIMEDOUT'])(
+    'a request to the controller is not retried after %s, because it may have taken effect',
+    async (code) => {
+      const { sendRequest, sent } = startChannel([new NetworkError(code, 'lost'), producerIdsResponse]);
 
-    await expect(sendRequest(1000)).rejects.toMatchObject({ code });
-    expect(sent).toHaveLength(1);
-  });
+      await expect(sendRequest(1000)).rejects.toMatchObject({ code });
+      expect(sent).toHaveLength(1);
+    },
+  );
 
   test.each([
     { what: 'the controller is unknown', responses: [producerIdsResponse], where: (): Peer | undefined => undefined },

@@ -54,25 +54,23 @@ describe('Request frames', () => {
     expect(broker.client.closeReasons).toHaveLength(1);
   });
 
-  test.each([
-    'ControlledShutdown v0',
-    'the unknown API key 95',
-    'Metadata v99',
-    'Produce v2',
-  ])('a request for %s closes the connection, because the API or version is not advertised', async (what) => {
-    const broker = await TestBroker.start();
-    const [key, version] = {
-      'ControlledShutdown v0': [7, 0],
-      'the unknown API key 95': [95, 0],
-      'Metadata v99': [3, 99],
-      'Produce v2': [0, 2],
-    }[what]!;
-    const frame = Buffer.alloc(64);
-    frame.writeInt16BE(key!, 0);
-    frame.writeInt16BE(version!, 2);
+  test.each(['ControlledShutdown v0', 'the unknown API key 95', 'Metadata v99', 'Produce v2'])(
+    'a request for %s closes the connection, because the API or version is not advertised',
+    async (what) => {
+      const broker = await TestBroker.start();
+      const [key, version] = {
+        'ControlledShutdown v0': [7, 0],
+        'the unknown API key 95': [95, 0],
+        'Metadata v99': [3, 99],
+        'Produce v2': [0, 2],
+      }[what]!;
+      const frame = Buffer.alloc(64);
+      frame.writeInt16BE(key!, 0);
+      frame.writeInt16BE(version!, 2);
 
-    expect(broker.dispatcher.dispatch(frame, broker.client)).toBe('close');
-  });
+      expect(broker.dispatcher.dispatch(frame, broker.client)).toBe('close');
+    },
+  );
 
   test('the refusal names the client, and calls it too old for each version below the supported ones', async () => {
     const broker = await TestBroker.start();
@@ -110,21 +108,22 @@ describe('Request frames', () => {
 });
 
 describe('ApiVersions in an unsupported version', () => {
-  test.each([
-    6, 99,
-  ])('unsupported ApiVersions v%i gets a response in version 0 with the supported versions of ApiVersions', async (version) => {
-    const broker = await TestBroker.start();
-    const frame = Buffer.alloc(32);
-    frame.writeInt16BE(apiVersions.key, 0);
-    frame.writeInt16BE(version, 2);
-    frame.writeInt32BE(77, 4);
+  test.each([6, 99])(
+    'unsupported ApiVersions v%i gets a response in version 0 with the supported versions of ApiVersions',
+    async (version) => {
+      const broker = await TestBroker.start();
+      const frame = Buffer.alloc(32);
+      frame.writeInt16BE(apiVersions.key, 0);
+      frame.writeInt16BE(version, 2);
+      frame.writeInt32BE(77, 4);
 
-    const result = broker.dispatcher.dispatch(frame, broker.client) as readonly Buffer[];
+      const result = broker.dispatcher.dispatch(frame, broker.client) as readonly Buffer[];
 
-    const bytes = Buffer.concat(result).subarray(4);
-    expect(bytes.readInt32BE(0)).toBe(77);
-    expect(bytes.subarray(4).toString('hex')).toBe('00230000000100120000' + '0005');
-  });
+      const bytes = Buffer.concat(result).subarray(4);
+      expect(bytes.readInt32BE(0)).toBe(77);
+      expect(bytes.subarray(4).toString('hex')).toBe('00230000000100120000' + '0005');
+    },
+  );
 });
 
 describe('List of handlers', () => {

@@ -70,8 +70,7 @@ export interface HandlerOptions<A extends Api, Dependencies = void> {
 
 /** Makes `sender` required for the APIs that only brokers may use. */
 type SenderRule<A extends Api> =
-  | { readonly access: 'broker'; readonly sender: NonNullable<HandlerOptions<A>['sender']> }
-  | { readonly access: Exclude<Access, 'broker'> };
+  { readonly access: 'broker'; readonly sender: NonNullable<HandlerOptions<A>['sender']> } | { readonly access: Exclude<Access, 'broker'> };
 
 /**
  * Result of a handler: the response, null for no response, or 'close' to close the connection. Only Produce with acks=0 returns null or

@@ -58,17 +58,17 @@ const createOrdersRequest = {
 };
 
 describe('Requests of the HTTP API', () => {
-  test.each([
-    'anyone',
-    1,
-  ] as const)('a request with destination %s is handled by this broker, and the response has all fields', async (to) => {
-    const { cluster, sent } = await startCluster();
+  test.each(['anyone', 1] as const)(
+    'a request with destination %s is handled by this broker, and the response has all fields',
+    async (to) => {
+      const { cluster, sent } = await startCluster();
 
-    const result = await cluster.send(to, metadata, { topics: null });
+      const result = await cluster.send(to, metadata, { topics: null });
 
-    expect(result.brokers.map(({ nodeId }) => nodeId)).toEqual([1, 2]);
-    expect([result.errorCode, result.throttleTimeMs, sent]).toEqual(['NONE', 0, []]);
-  });
+      expect(result.brokers.map(({ nodeId }) => nodeId)).toEqual([1, 2]);
+      expect([result.errorCode, result.throttleTimeMs, sent]).toEqual(['NONE', 0, []]);
+    },
+  );
 
   test('a request with the id of another broker as its destination is sent once, to that broker', async () => {
     const { cluster, sent } = await startCluster();
@@ -97,16 +97,16 @@ describe('Requests of the HTTP API', () => {
   test.each([
     { isController: true, expected: [] },
     { isController: false, expected: [{ to: 'controller', api: 'Envelope' }] },
-  ])('a request to the controller is sent to another broker only if this broker is not the controller; isController=$isController', async ({
-    isController,
-    expected,
-  }) => {
-    const { cluster, sent } = await startCluster({ isController });
+  ])(
+    'a request to the controller is sent to another broker only if this broker is not the controller; isController=$isController',
+    async ({ isController, expected }) => {
+      const { cluster, sent } = await startCluster({ isController });
 
-    await cluster.send('controller', createTopics, createOrdersRequest);
+      await cluster.send('controller', createTopics, createOrdersRequest);
 
-    expect(sent).toEqual(expected);
-  });
+      expect(sent).toEqual(expected);
+    },
+  );
 
   test.each([
     { response: { errorCode: 'NOT_CONTROLLER', responseData: null }, expected: 'NOT_CONTROLLER' },
@@ -116,15 +116,15 @@ describe('Requests of the HTTP API', () => {
       expected: 'NONE',
     },
     { response: buildEnvelopeResponse({ throttleTimeMs: 0, topics: [] }), expected: 'NONE' },
-  ])('a response of the controller counts as NOT_CONTROLLER only if all its topics have this error: $expected', async ({
-    response,
-    expected,
-  }) => {
-    const { cluster, refusalOf } = await startCluster();
-    await cluster.send('controller', createTopics, createOrdersRequest);
+  ])(
+    'a response of the controller counts as NOT_CONTROLLER only if all its topics have this error: $expected',
+    async ({ response, expected }) => {
+      const { cluster, refusalOf } = await startCluster();
+      await cluster.send('controller', createTopics, createOrdersRequest);
 
-    expect(refusalOf(response)).toBe(expected);
-  });
+      expect(refusalOf(response)).toBe(expected);
+    },
+  );
 
   test('a Produce request to the local broker returns NOT_LEADER_OR_FOLLOWER if another broker leads the partition', async () => {
     const { broker, cluster } = await startCluster();

@@ -90,22 +90,22 @@ test('a restored cluster has the topics, users and configs of the old cluster, b
 test.each([
   { replicationFactor: undefined, expected: 1 },
   { replicationFactor: 3, expected: 3 },
-])('a single-broker cluster keeps its groups when restored as three brokers with replication factor $replicationFactor', ({
-  replicationFactor,
-  expected,
-}) =>
-  withOrders(1, async (old) => {
-    await commitAsNonMember(old.client, 'billing', [{ topic: 'orders', partition: 1, offset: 1n }]);
+])(
+  'a single-broker cluster keeps its groups when restored as three brokers with replication factor $replicationFactor',
+  ({ replicationFactor, expected }) =>
+    withOrders(1, async (old) => {
+      await commitAsNonMember(old.client, 'billing', [{ topic: 'orders', partition: 1, offset: 1n }]);
 
-    const restored = await replace(old, 3, { replicationFactor });
+      const restored = await replace(old, 3, { replicationFactor });
 
-    const partitionsOf = (topic: string) => restored.image.topics.byName(topic)!.partitions;
-    expect(partitionsOf('orders').map(({ replicas }) => [replicas[0], replicas.length])).toEqual([1, 2, 3].map((id) => [id, expected]));
-    expect(partitionsOf('__consumer_offsets').map(({ replicas }) => replicas.length)).toEqual([3, 3]);
-    expect(partitionsOf('orders').map(({ leaderRecoveryState }) => leaderRecoveryState)).toEqual([0, 0, 0]);
-    expect(await committedOffsets(restored.client, 'billing')).toMatchObject([{ partition: 1, offset: 1n }]);
-    for (const partition of [0, 1, 2]) expect((await restored.read('orders', partition)).values).toEqual([`0:order ${partition}`]);
-  }));
+      const partitionsOf = (topic: string) => restored.image.topics.byName(topic)!.partitions;
+      expect(partitionsOf('orders').map(({ replicas }) => [replicas[0], replicas.length])).toEqual([1, 2, 3].map((id) => [id, expected]));
+      expect(partitionsOf('__consumer_offsets').map(({ replicas }) => replicas.length)).toEqual([3, 3]);
+      expect(partitionsOf('orders').map(({ leaderRecoveryState }) => leaderRecoveryState)).toEqual([0, 0, 0]);
+      expect(await committedOffsets(restored.client, 'billing')).toMatchObject([{ partition: 1, offset: 1n }]);
+      for (const partition of [0, 1, 2]) expect((await restored.read('orders', partition)).values).toEqual([`0:order ${partition}`]);
+    }),
+);
 
 test('logs keep their offsets after compaction and deletion', () => {
   const old = new TestCluster(1);

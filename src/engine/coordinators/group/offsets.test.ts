@@ -406,17 +406,18 @@ test('thousands of offsets are committed and fetched in steps, so that they do n
   expect(counts).toEqual([2_000, 2_000, 2_000]);
 });
 
-test.each([
-  1, 2, 3, 9, -1,
-])("OffsetDelete finds a member's topics if its subscription is encoded in version 0 but labeled as version %i", (label) => {
-  const groups = new TestCoordinator();
-  const metadata = encodeSubscription({ topics: ['orders'] }, 0);
-  metadata.writeInt16BE(label);
-  groups.commit({ offset: 2n, topic: 'bills' });
-  groups.stableGroup(1, { protocols: [{ name: 'range', metadata }] });
+test.each([1, 2, 3, 9, -1])(
+  "OffsetDelete finds a member's topics if its subscription is encoded in version 0 but labeled as version %i",
+  (label) => {
+    const groups = new TestCoordinator();
+    const metadata = encodeSubscription({ topics: ['orders'] }, 0);
+    metadata.writeInt16BE(label);
+    groups.commit({ offset: 2n, topic: 'bills' });
+    groups.stableGroup(1, { protocols: [{ name: 'range', metadata }] });
 
-  const topics = ['orders', 'bills'].map((name) => ({ name, partitions: [0] }));
-  const errors = groups.get((core, scope) => core.offsets.delete('readers', topics, scope));
+    const topics = ['orders', 'bills'].map((name) => ({ name, partitions: [0] }));
+    const errors = groups.get((core, scope) => core.offsets.delete('readers', topics, scope));
 
-  expect(errors).toEqual([['GROUP_SUBSCRIBED_TO_TOPIC'], ['NONE']]);
-});
+    expect(errors).toEqual([['GROUP_SUBSCRIBED_TO_TOPIC'], ['NONE']]);
+  },
+);

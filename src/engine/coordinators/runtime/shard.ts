@@ -311,7 +311,7 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
   ): Steps<void> {
     const { log, codec, clock } = this.#options;
     const maxBytes = maySplit ? log.maxBatchBytes : undefined;
-    for (let next = 0; next < records.length; ) {
+    for (let next = 0; next < records.length;) {
       const first = next;
       const timestamp = clock.now();
       const batch = new RecordBatchBuilder(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { DeliveryConfig } from './delivery.ts';
 import { SharePartition } from './share-partition.ts';
@@ -113,27 +113,26 @@ describe('SharePartition', () => {
     { deliveryCountLimit: 5, batchSize: 8, expected: [8, 8, 8, 4, 1, 1, 1, 1, 4, 1, 1, 1, 1] },
     { deliveryCountLimit: 5, batchSize: 1, expected: [8, 8, 8, 4, 1, 1, 1, 1, 4, 1, 1, 1, 1] },
     { deliveryCountLimit: 6, batchSize: 8, expected: [8, 8, 8, 4, 2, 1, 1, 2, 1, 1, 4, 2, 1, 1, 2, 1, 1] },
-  ])('as in Kafka, a failing batch of $batchSize is redelivered in smaller parts and archived after $deliveryCountLimit tries', ({
-    deliveryCountLimit,
-    batchSize,
-    expected,
-  }) => {
-    const partition = newPartition();
-    const limited = { ...config, deliveryCountLimit };
-    const batches = Array.from({ length: 8 / batchSize }, (_, index) =>
-      batch(BigInt(index * batchSize), BigInt((index + 1) * batchSize - 1)),
-    );
-    const sizes: number[] = [];
-    while (partition.startOffset < 8n) {
-      const acquired = partition.acquire('a', partition.startOffset, batches, limits, limited, 0);
-      const [first, last] = [acquired[0]!.firstOffset, acquired.at(-1)!.lastOffset];
-      sizes.push(Number(last - first) + 1);
-      partition.acknowledge('a', acknowledge(first, last, release), limited, 0);
-      store(partition);
-    }
+  ])(
+    'as in Kafka, a failing batch of $batchSize is redelivered in smaller parts and archived after $deliveryCountLimit tries',
+    ({ deliveryCountLimit, batchSize, expected }) => {
+      const partition = newPartition();
+      const limited = { ...config, deliveryCountLimit };
+      const batches = Array.from({ length: 8 / batchSize }, (_, index) =>
+        batch(BigInt(index * batchSize), BigInt((index + 1) * batchSize - 1)),
+      );
+      const sizes: number[] = [];
+      while (partition.startOffset < 8n) {
+        const acquired = partition.acquire('a', partition.startOffset, batches, limits, limited, 0);
+        const [first, last] = [acquired[0]!.firstOffset, acquired.at(-1)!.lastOffset];
+        sizes.push(Number(last - first) + 1);
+        partition.acknowledge('a', acknowledge(first, last, release), limited, 0);
+        store(partition);
+      }
 
-    expect(sizes).toEqual(expected);
-  });
+      expect(sizes).toEqual(expected);
+    },
+  );
 
   test('renewing a lock fails with INVALID_RECORD_STATE if the group forbids renewals', () => {
     const partition = newPartition();
@@ -294,13 +293,13 @@ describe('SharePartition', () => {
     expect(partition.takeUnsaved()!.batches).toEqual([{ firstOffset: 1n, lastOffset: 2n, state: 'acknowledged', deliveryCount: 1 }]);
   });
 
-  test('whatever the members do, each record is delivered until it is acknowledged or archived, to one member at a time', () => {
+  test('whatever the members do, each record is delivered until it is acknowledged or archived, to one member at a time', async () => {
     const step = fc.record({
       member: fc.constantFrom('a', 'b', 'c'),
       action: fc.constantFrom('fetch', 'accept', 'release', 'reject', 'close', 'wait', 'failover'),
       count: fc.integer({ min: 1, max: 6 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const end = 30n;
         let partition = newPartition();
@@ -386,7 +385,7 @@ describe('the backoff of released records', () => {
     const partition = newPartition();
     const waits: number[] = [];
 
-    for (let now = 0; waits.length < 5; ) {
+    for (let now = 0; waits.length < 5;) {
       expect(acquireFirst(partition, now)).toHaveLength(1);
       partition.acknowledge('a', acknowledge(0n, 0n, release), withBackoff, now);
       store(partition);
@@ -453,7 +452,7 @@ describe('the backoff of released records', () => {
     expect(partition.acquire('a', 0n, [batch(0n, 0n)], limits, small, 0)).toEqual([{ firstOffset: 0n, lastOffset: 0n, deliveryCount: 2 }]);
   });
 
-  test('whatever the members do, a record is redelivered exactly when its retry backoff has ended, even after a failover', () => {
+  test('whatever the members do, a record is redelivered exactly when its retry backoff has ended, even after a failover', async () => {
     const step = fc.record({
       action: fc.constantFrom('release', 'release', 'pass', 'pass', 'reopen', 'failover'),
       delayMs: fc.constantFrom(-1, -1, 0, 300, 7_000),
@@ -461,7 +460,7 @@ describe('the backoff of released records', () => {
       offset: fc.bigInt(0n, 5n),
     });
     const unlimited = { ...withBackoff, deliveryCountLimit: 1_000 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         let partition = newPartition();
         let now = 0;

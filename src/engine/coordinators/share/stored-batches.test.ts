@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { DeliveryBatch } from './delivery.ts';
 import { mergeStoredBatches } from './stored-batches.ts';
@@ -20,8 +20,8 @@ const batchesOf = fc
     });
   });
 
-test('merging keeps the later delivery state of each offset, and a repeated write changes nothing', () => {
-  fc.assert(
+test('merging keeps the later delivery state of each offset, and a repeated write changes nothing', async () => {
+  await fc.assert(
     fc.property(batchesOf, batchesOf, fc.integer({ min: 0, max: end }), (stored, changes, start) => {
       const merged = mergeStoredBatches(mergeStoredBatches([], stored, 0n), changes, BigInt(start));
 

@@ -13,7 +13,7 @@ export function mergeStoredBatches(
   const merged: DeliveryBatch[] = [];
   const lists = [stored, [...changes].sort((a, b) => (a.firstOffset < b.firstOffset ? -1 : 1))] as const;
   const indexes = [0, 0] as [number, number];
-  for (let offset = startOffset; ; ) {
+  for (let offset = startOffset; ;) {
     let here: DeliveryBatch | undefined;
     /** The next offset at which a batch starts or ends. */
     let boundary: bigint | undefined;

@@ -85,24 +85,23 @@ test('a transaction is completed after every partition leader has written its ma
   expect([written, sender.size]).toEqual([[markers], 0]);
 });
 
-test.each([
-  'NOT_LEADER_OR_FOLLOWER',
-  'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
-  'COORDINATOR_LOAD_IN_PROGRESS',
-] as const)('after %s, only the failed transaction marker is sent again, to the current partition leader (T1, T7)', async (error) => {
-  errors.set('orders-0', error);
-  sender.write(5, 3, [markersOf({ orders: [0, 1] })]);
-  await pass(1000);
-  expect(written).toEqual([]);
-  expect(sent.filter(({ brokerId }) => brokerId === 2)).toHaveLength(1);
+test.each(['NOT_LEADER_OR_FOLLOWER', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND', 'COORDINATOR_LOAD_IN_PROGRESS'] as const)(
+  'after %s, only the failed transaction marker is sent again, to the current partition leader (T1, T7)',
+  async (error) => {
+    errors.set('orders-0', error);
+    sender.write(5, 3, [markersOf({ orders: [0, 1] })]);
+    await pass(1000);
+    expect(written).toEqual([]);
+    expect(sent.filter(({ brokerId }) => brokerId === 2)).toHaveLength(1);
 
-  errors.clear();
-  leaders.set('orders-0', 2);
-  await pass(100);
+    errors.clear();
+    leaders.set('orders-0', 2);
+    await pass(100);
 
-  expect(sent.at(-1)).toMatchObject({ brokerId: 2, request: { markers: [{ topics: [{ name: 'orders', partitionIndexes: [0] }] }] } });
-  expect(written).toHaveLength(1);
-});
+    expect(sent.at(-1)).toMatchObject({ brokerId: 2, request: { markers: [{ topics: [{ name: 'orders', partitionIndexes: [0] }] }] } });
+    expect(written).toHaveLength(1);
+  },
+);
 
 test('a transaction marker is sent again if the broker does not respond (T1, T7)', async () => {
   unresponsive.set(1, Promise.withResolvers());

@@ -183,7 +183,7 @@ function expectKafkaError(error: unknown): void {
 async function readCommittedValues(log: PartitionLog): Promise<string[]> {
   const aborted = log.segments.abortedTransactions(0n, log.logEndOffset);
   const texts: string[] = [];
-  for (let offset = 0n; offset < log.lastStableOffset; ) {
+  for (let offset = 0n; offset < log.lastStableOffset;) {
     for (const batch of batchesIn(await readBatches(log, offset, 1_000_000, log.lastStableOffset))) {
       offset = batch.lastOffset + 1n;
       const { producerId, baseOffset } = batch;
@@ -197,32 +197,33 @@ async function readCommittedValues(log: PartitionLog): Promise<string[]> {
   return texts;
 }
 
-test.each(
-  Array.from({ length: 60 }, (_, seed) => seed),
-)('every transaction has the same result in all partitions although messages are delayed, repeated and lost (seed %i, T1, T2, T4, T5, T7, T8)', async (seed) => {
-  const logs: PartitionLog[] = [];
-  for (const partition of partitions) logs.push((await createLog(startWorld(partition))).log);
-  const model = new SimulatedTransactions(new SeededRandom(String(seed)), logs);
+test.each(Array.from({ length: 60 }, (_, seed) => seed))(
+  'every transaction has the same result in all partitions although messages are delayed, repeated and lost (seed %i, T1, T2, T4, T5, T7, T8)',
+  async (seed) => {
+    const logs: PartitionLog[] = [];
+    for (const partition of partitions) logs.push((await createLog(startWorld(partition))).log);
+    const model = new SimulatedTransactions(new SeededRandom(String(seed)), logs);
 
-  for (let step = 0; step < 400; step++) model.act();
-  model.deliverAllMessages();
+    for (let step = 0; step < 400; step++) model.act();
+    model.deliverAllMessages();
 
-  const written = new Map<string, number>();
-  for (const log of logs) {
-    log.highWatermark = log.logEndOffset;
-    expect(log.lastStableOffset).toBe(log.logEndOffset);
-    const committed = await readCommittedValues(log);
-    expect(committed.filter((name) => model.decisions.get(name) !== true)).toEqual([]);
-    for (let offset = 0n; offset < log.logEndOffset; ) {
-      for (const batch of batchesIn(await readBatches(log, offset, 1_000_000, log.logEndOffset))) {
-        offset = batch.lastOffset + 1n;
-        if (!batch.isControl) written.set(keyOf(batch), (written.get(keyOf(batch)) ?? 0) + 1);
+    const written = new Map<string, number>();
+    for (const log of logs) {
+      log.highWatermark = log.logEndOffset;
+      expect(log.lastStableOffset).toBe(log.logEndOffset);
+      const committed = await readCommittedValues(log);
+      expect(committed.filter((name) => model.decisions.get(name) !== true)).toEqual([]);
+      for (let offset = 0n; offset < log.logEndOffset;) {
+        for (const batch of batchesIn(await readBatches(log, offset, 1_000_000, log.logEndOffset))) {
+          offset = batch.lastOffset + 1n;
+          if (!batch.isControl) written.set(keyOf(batch), (written.get(keyOf(batch)) ?? 0) + 1);
+        }
       }
+      for (const name of committed) written.set(name, written.get(name)! - 1);
     }
-    for (const name of committed) written.set(name, written.get(name)! - 1);
-  }
-  // A read_committed consumer must see all records of committed transactions, and no others.
-  for (const [name, invisible] of written) if (model.decisions.get(name)) expect([name, invisible]).toEqual([name, 0]);
-  for (const [name, committed] of model.ends) expect(model.decisions.get(name) ?? false).toBe(committed);
-  expect(model.ends.size).toBeGreaterThan(1);
-});
+    // A read_committed consumer must see all records of committed transactions, and no others.
+    for (const [name, invisible] of written) if (model.decisions.get(name)) expect([name, invisible]).toEqual([name, 0]);
+    for (const [name, committed] of model.ends) expect(model.decisions.get(name) ?? false).toBe(committed);
+    expect(model.ends.size).toBeGreaterThan(1);
+  },
+);

@@ -105,24 +105,24 @@ describe('producer ids whose epochs are exhausted (T10)', () => {
     expect(coordinator.init({ known: at(32766) }).producer).toEqual(at(0, 2n));
   });
 
-  test.each([
-    true,
-    false,
-  ])('EndTxn with committed=%s returns a new producer id, which is valid after the transaction markers are written (KAFKA-19367)', (committed) => {
-    const coordinator = createCoordinatorWithProducer(32766);
-    coordinator.add(at(32766));
+  test.each([true, false])(
+    'EndTxn with committed=%s returns a new producer id, which is valid after the transaction markers are written (KAFKA-19367)',
+    (committed) => {
+      const coordinator = createCoordinatorWithProducer(32766);
+      coordinator.add(at(32766));
 
-    expect(coordinator.end(at(32766), committed)).toEqual({ errorCode: 'NONE', producer: at(0, 2n) });
-    expect(coordinator.markers).toMatchObject([at(32767)]);
-    expect(errorNameThrownBy(() => coordinator.add(at(0, 2n)))).toBe('CONCURRENT_TRANSACTIONS');
-    expect(errorNameThrownBy(() => coordinator.end(at(32766), committed))).toBe('CONCURRENT_TRANSACTIONS');
-    coordinator.failover();
-    coordinator.complete();
+      expect(coordinator.end(at(32766), committed)).toEqual({ errorCode: 'NONE', producer: at(0, 2n) });
+      expect(coordinator.markers).toMatchObject([at(32767)]);
+      expect(errorNameThrownBy(() => coordinator.add(at(0, 2n)))).toBe('CONCURRENT_TRANSACTIONS');
+      expect(errorNameThrownBy(() => coordinator.end(at(32766), committed))).toBe('CONCURRENT_TRANSACTIONS');
+      coordinator.failover();
+      coordinator.complete();
 
-    expect(coordinator.end(at(32766), committed)).toEqual({ errorCode: 'NONE', producer: at(0, 2n) });
-    expect(errorNameThrownBy(() => coordinator.end(at(32766), !committed))).toBe('INVALID_TXN_STATE');
-    expect(coordinator.add(at(0, 2n))).toBe(true);
-  });
+      expect(coordinator.end(at(32766), committed)).toEqual({ errorCode: 'NONE', producer: at(0, 2n) });
+      expect(errorNameThrownBy(() => coordinator.end(at(32766), !committed))).toBe('INVALID_TXN_STATE');
+      expect(coordinator.add(at(0, 2n))).toBe(true);
+    },
+  );
 });
 
 describe('AddPartitionsToTxn requests to a transaction coordinator', () => {
@@ -144,21 +144,21 @@ describe('AddPartitionsToTxn requests to a transaction coordinator', () => {
     expect([verify(0, at(1)), verify(0, at(0, 2n))]).toEqual(['PRODUCER_FENCED', 'INVALID_PRODUCER_ID_MAPPING']);
   });
 
-  test.each([
-    true,
-    false,
-  ])('after EndTxn with committed=%s, AddPartitionsToTxn is rejected until the transaction is complete (T5)', (committed) => {
-    const coordinator = createCoordinatorWithProducer();
-    coordinator.add(firstProducer);
-    const next = coordinator.end(firstProducer, committed).producer!;
+  test.each([true, false])(
+    'after EndTxn with committed=%s, AddPartitionsToTxn is rejected until the transaction is complete (T5)',
+    (committed) => {
+      const coordinator = createCoordinatorWithProducer();
+      coordinator.add(firstProducer);
+      const next = coordinator.end(firstProducer, committed).producer!;
 
-    expect(errorNameThrownBy(() => coordinator.add(next))).toBe('CONCURRENT_TRANSACTIONS');
-    expect(errorNameThrownBy(() => coordinator.add(firstProducer))).toBe('PRODUCER_FENCED');
-    coordinator.complete();
+      expect(errorNameThrownBy(() => coordinator.add(next))).toBe('CONCURRENT_TRANSACTIONS');
+      expect(errorNameThrownBy(() => coordinator.add(firstProducer))).toBe('PRODUCER_FENCED');
+      coordinator.complete();
 
-    expect(errorNameThrownBy(() => coordinator.add(firstProducer))).toBe('PRODUCER_FENCED');
-    expect(coordinator.add(next)).toBe(true);
-  });
+      expect(errorNameThrownBy(() => coordinator.add(firstProducer))).toBe('PRODUCER_FENCED');
+      expect(coordinator.add(next)).toBe(true);
+    },
+  );
 
   test('AddPartitionsToTxn is rejected for an unknown transactional id', () => {
     expect(errorNameThrownBy(() => new TestCoordinator().add(firstProducer))).toBe('INVALID_PRODUCER_ID_MAPPING');
@@ -198,28 +198,27 @@ describe('EndTxn requests to a transaction coordinator', () => {
     expect(coordinator.status).toBe('Ongoing');
   });
 
-  test.each([
-    'Empty',
-    'CompleteCommit',
-    'CompleteAbort',
-  ])('with transaction version 2, EndTxn without an open transaction can abort but not commit (state %s)', (state) => {
-    const coordinator = createCoordinatorWithProducer();
-    let producer = firstProducer;
-    if (state !== 'Empty') {
-      coordinator.add(producer);
-      producer = coordinator.end(producer, state === 'CompleteCommit').producer!;
-      coordinator.complete();
-    }
-    expect(coordinator.status).toBe(state);
-    expect(errorNameThrownBy(() => coordinator.end(producer, true))).toBe('INVALID_TXN_STATE');
+  test.each(['Empty', 'CompleteCommit', 'CompleteAbort'])(
+    'with transaction version 2, EndTxn without an open transaction can abort but not commit (state %s)',
+    (state) => {
+      const coordinator = createCoordinatorWithProducer();
+      let producer = firstProducer;
+      if (state !== 'Empty') {
+        coordinator.add(producer);
+        producer = coordinator.end(producer, state === 'CompleteCommit').producer!;
+        coordinator.complete();
+      }
+      expect(coordinator.status).toBe(state);
+      expect(errorNameThrownBy(() => coordinator.end(producer, true))).toBe('INVALID_TXN_STATE');
 
-    const next = coordinator.end(producer, false).producer!;
+      const next = coordinator.end(producer, false).producer!;
 
-    expect(next).toEqual(at(producer.producerEpoch + 1));
-    expect(coordinator.status).toBe('CompleteAbort');
-    expect(coordinator.end(producer, false).producer).toEqual(next);
-    expect(coordinator.add(next)).toBe(true);
-  });
+      expect(next).toEqual(at(producer.producerEpoch + 1));
+      expect(coordinator.status).toBe('CompleteAbort');
+      expect(coordinator.end(producer, false).producer).toEqual(next);
+      expect(coordinator.add(next)).toBe(true);
+    },
+  );
 
   test.each([true, false])('with transaction version 1, EndTxn with committed=%s is rejected if no transaction is open', (committed) => {
     expect(errorNameThrownBy(() => createCoordinatorWithProducer().end(firstProducer, committed, v1))).toBe('INVALID_TXN_STATE');
@@ -263,15 +262,16 @@ describe('transaction timeouts and expiry of transactional ids', () => {
     expect(coordinator.add(at(1))).toBe(true);
   });
 
-  test.each([
-    0, 2,
-  ])('after a transaction timeout, InitProducerId gives a producer with transaction version %i its next epoch (KIP-360)', (version) => {
-    const coordinator = coordinatorAfterTimeout(version);
-    coordinator.complete();
+  test.each([0, 2])(
+    'after a transaction timeout, InitProducerId gives a producer with transaction version %i its next epoch (KIP-360)',
+    (version) => {
+      const coordinator = coordinatorAfterTimeout(version);
+      coordinator.complete();
 
-    expect(coordinator.init({ known: firstProducer }).producer).toEqual(at(1));
-    expect(coordinator.add(at(1))).toBe(true);
-  });
+      expect(coordinator.init({ known: firstProducer }).producer).toEqual(at(1));
+      expect(coordinator.add(at(1))).toBe(true);
+    },
+  );
 
   test('after a transaction timeout, a new producer fences the old producer (T4)', () => {
     const coordinator = coordinatorAfterTimeout();
@@ -314,20 +314,23 @@ describe('transactions after a coordinator failover (KAFKA-16352, KAFKA-9777, tx
     { committed: true, clientVersion: 2 },
     { committed: false, clientVersion: 2 },
     { committed: true, clientVersion: v1 },
-  ])('after a failover, the new coordinator writes the same transaction markers (committed=$committed, transaction version $clientVersion, T1, T7)', (given) => {
-    const coordinator = createCoordinatorWithProducer();
-    coordinator.add(firstProducer, [0, 3], given.clientVersion);
-    const next = coordinator.end(firstProducer, given.committed, given.clientVersion).producer!;
-    const before = coordinator.markers;
+  ])(
+    'after a failover, the new coordinator writes the same transaction markers (committed=$committed, transaction version $clientVersion, T1, T7)',
+    (given) => {
+      const coordinator = createCoordinatorWithProducer();
+      coordinator.add(firstProducer, [0, 3], given.clientVersion);
+      const next = coordinator.end(firstProducer, given.committed, given.clientVersion).producer!;
+      const before = coordinator.markers;
 
-    coordinator.failover();
+      coordinator.failover();
 
-    expect(coordinator.markers).toEqual(before);
-    expect(errorNameThrownBy(() => coordinator.end(firstProducer, given.committed, given.clientVersion))).toBe('CONCURRENT_TRANSACTIONS');
-    coordinator.complete();
-    expect(coordinator.end(firstProducer, given.committed, given.clientVersion).producer).toEqual(next);
-    expect(coordinator.add(next)).toBe(true);
-  });
+      expect(coordinator.markers).toEqual(before);
+      expect(errorNameThrownBy(() => coordinator.end(firstProducer, given.committed, given.clientVersion))).toBe('CONCURRENT_TRANSACTIONS');
+      coordinator.complete();
+      expect(coordinator.end(firstProducer, given.committed, given.clientVersion).producer).toEqual(next);
+      expect(coordinator.add(next)).toBe(true);
+    },
+  );
 
   test('an open transaction keeps its partitions and its timeout after a coordinator failover', () => {
     const coordinator = new TestCoordinator();

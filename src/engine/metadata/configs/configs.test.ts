@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { emptyImage, type MetadataImage } from '../image/image.ts';
 import { applyRecords } from '../image/image-builder.ts';
@@ -128,8 +128,8 @@ test('flush.messages is rejected together with flush.mode=os, because flush.mess
   expect(() => checkTopicConfigs(configs)).toThrow('flush.messages=1');
 });
 
-test('for any text as a config value, checkConfig() either succeeds or throws INVALID_CONFIG', () => {
-  fc.assert(
+test('for any text as a config value, checkConfig() either succeeds or throws INVALID_CONFIG', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...topicConfigs.keys()), fc.string(), (name, value) => {
       try {
         checkConfig('topic', name, value);

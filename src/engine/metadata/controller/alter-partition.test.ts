@@ -30,16 +30,16 @@ test('a repeated AlterPartition request changes nothing and returns the current 
 test.each([
   { lacksRecords: true, elr: [] },
   { lacksRecords: false, elr: [1, 3] },
-])('after a leader with lacksRecords=$lacksRecords steps down in favor of an in-sync replica, the ELR is $elr (C1)', ({
-  lacksRecords,
-  elr,
-}) => {
-  const cluster = createReplicatedCluster();
+])(
+  'after a leader with lacksRecords=$lacksRecords steps down in favor of an in-sync replica, the ELR is $elr (C1)',
+  ({ lacksRecords, elr }) => {
+    const cluster = createReplicatedCluster();
 
-  cluster.alterPartition('orders', [2], { lacksRecords });
+    cluster.alterPartition('orders', [2], { lacksRecords });
 
-  expect(cluster.partition('orders')).toMatchObject({ leader: 2, isr: [2], elr });
-});
+    expect(cluster.partition('orders')).toMatchObject({ leader: 2, isr: [2], elr });
+  },
+);
 
 test('if a leader steps down for a replica outside the ISR and ELR, the old ISR and ELR members cannot lead (C1)', () => {
   const cluster = createReplicatedCluster();

@@ -418,15 +418,15 @@ test('a broker that starts with a full disk is unfenced, but joins no ISR', () =
   expect(cluster.image.brokers.get(2)?.cordonedDirectories).toEqual([createUuid(5002)]);
 });
 
-test.each([
-  'the same',
-  'a new',
-])('%s controller unfences a broker only after the broker has applied the record that fenced it', (controller) => {
-  const cluster = createReplicatedCluster();
-  const beforeFencing = cluster.image.offset;
-  cluster.heartbeat(1, { wantFence: true });
-  if (controller === 'a new') cluster.replaceController();
+test.each(['the same', 'a new'])(
+  '%s controller unfences a broker only after the broker has applied the record that fenced it',
+  (controller) => {
+    const cluster = createReplicatedCluster();
+    const beforeFencing = cluster.image.offset;
+    cluster.heartbeat(1, { wantFence: true });
+    if (controller === 'a new') cluster.replaceController();
 
-  expect(cluster.heartbeat(1, { currentMetadataOffset: beforeFencing })).toMatchObject({ isFenced: true });
-  expect(cluster.heartbeat(1)).toMatchObject({ isFenced: false });
-});
+    expect(cluster.heartbeat(1, { currentMetadataOffset: beforeFencing })).toMatchObject({ isFenced: true });
+    expect(cluster.heartbeat(1)).toMatchObject({ isFenced: false });
+  },
+);

@@ -342,7 +342,7 @@ export class ControllerService {
         }
         active.controller.nextOffset = metadataLog.logEndOffset;
         const steps = prepareChange(active.controller, act);
-        for (let isCurrent = true; isCurrent; ) {
+        for (let isCurrent = true; isCurrent;) {
           const { done, value } = rejectContradictions(() => steps.next());
           if (done) {
             if (value.prepared !== undefined && finishUrgentChange === undefined && active.urgentChange !== undefined) {

@@ -39,20 +39,18 @@ test.each([
   { times: [400, 1, 1], minIsr: 1, replicas: [1], leader: 1, isr: [1] },
   { times: [400, 400, 1], minIsr: 1, replicas: [1, 2, 3], leader: 2, isr: [2, 3] },
   { times: [400, 400, 400], minIsr: 2, replicas: [1, 2, 3], leader: 1, isr: [1, 2, 3] },
-])('with fsync times of $times ms and min.insync.replicas=$minIsr, the leader is $leader and the ISR is $isr', ({
-  times,
-  minIsr,
-  replicas,
-  ...expected
-}) => {
-  const cluster = createReplicatedCluster({ 'min.insync.replicas': String(minIsr) });
-  cluster.reassign('orders', replicas);
+])(
+  'with fsync times of $times ms and min.insync.replicas=$minIsr, the leader is $leader and the ISR is $isr',
+  ({ times, minIsr, replicas, ...expected }) => {
+    const cluster = createReplicatedCluster({ 'min.insync.replicas': String(minIsr) });
+    cluster.reassign('orders', replicas);
 
-  report(cluster, 15, times);
-  cluster.balanceLeaders();
+    report(cluster, 15, times);
+    cluster.balanceLeaders();
 
-  expect(partitionOf(cluster)).toMatchObject(expected);
-});
+    expect(partitionOf(cluster)).toMatchObject(expected);
+  },
+);
 
 test('neither a brief change in fsync times nor a controller failover changes whether a disk is marked as slow', () => {
   const cluster = createReplicatedCluster();

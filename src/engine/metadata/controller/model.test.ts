@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeMetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { finishSteps, type MaybeSteps } from '#util';
@@ -163,8 +163,8 @@ function checkInvariants(cluster: TestCluster): void {
   assertInvariant(new Set(epochs).size === epochs.length, 'every registration has its own epoch (M6)', () => image.brokers.all());
 }
 
-test('after random requests, the cluster metadata is valid and can be restored from the metadata log (R7, P7, M2, M6, I5)', () => {
-  fc.assert(
+test('after random requests, the cluster metadata is valid and can be restored from the metadata log (R7, P7, M2, M6, I5)', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 15, maxLength: 90 }), (steps) => {
       const cluster = new ModelCluster().startBrokers(1, 2, 3);
       cluster.createTopics([createTopicRequest('d', { numPartitions: 3, replicationFactor: 2 })]);

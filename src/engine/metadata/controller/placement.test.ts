@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type PlaceableBroker, placeReplicas } from './placement.ts';
 import { ReplicaCounts } from './replica-counts.ts';
@@ -37,8 +37,8 @@ const placements = fc
     return { ...input, live, placed: [...placeReplicas({ ...input, existing }, input.brokers, existing)] };
   });
 
-test('leaders go round-robin by broker id, and each partition spans as many live brokers and racks as possible', () => {
-  fc.assert(
+test('leaders go round-robin by broker id, and each partition spans as many live brokers and racks as possible', async () => {
+  await fc.assert(
     fc.property(placements, ({ brokers, live, count, replicationFactor, old, placed }) => {
       const first = count % live.length === 0 ? old.length : live.indexOf(placed[0]![0]!);
 
@@ -54,8 +54,8 @@ test('leaders go round-robin by broker id, and each partition spans as many live
   );
 });
 
-test("placement makes the replica counts as even as follower moves can, without reducing any partition's number of racks", () => {
-  fc.assert(
+test("placement makes the replica counts as even as follower moves can, without reducing any partition's number of racks", async () => {
+  await fc.assert(
     fc.property(placements, ({ brokers, live, old, placed }) => {
       const counts = countReplicas([...old, ...placed]);
       const canMove = (from: number, to: number) =>
@@ -75,12 +75,12 @@ test("placement makes the replica counts as even as follower moves can, without 
   );
 });
 
-test('with racks of equal size, many small topics are spread evenly over the brokers, regardless of broker ids', () => {
+test('with racks of equal size, many small topics are spread evenly over the brokers, regardless of broker ids', async () => {
   const layouts = fc
     .constantFrom('aaaaa', 'aabb', 'aaabbb', 'aabbcc', 'aaabbbccc', 'aabbccdd')
     .chain((racks) => fc.shuffledSubarray([...racks], { minLength: racks.length }));
   const sizes = fc.array(fc.integer({ min: 1, max: 3 }), { minLength: 100, maxLength: 100 });
-  fc.assert(
+  await fc.assert(
     fc.property(layouts, sizes, fc.integer({ min: 1, max: 3 }), (racks, topics, replicationFactor) => {
       const brokers = inRacks(racks.join(''));
       const cluster = new ReplicaCounts();

@@ -37,17 +37,18 @@ const operations: Record<string, (cluster: TestCluster) => { errorCode: string; 
   'AlterConfigs without cleanup.policy': (cluster) => replace(cluster, [{ name: 'segment.ms', value: '5' }]),
 };
 
-test.each(
-  Object.entries(operations),
-)('%s fails for the topic of the schema registry, until schema.registry.managed is removed', (_name, operation) => {
-  const cluster = createCluster();
+test.each(Object.entries(operations))(
+  '%s fails for the topic of the schema registry, until schema.registry.managed is removed',
+  (_name, operation) => {
+    const cluster = createCluster();
 
-  const refused = operation(cluster);
-  change(cluster, mark.name, 1, null);
+    const refused = operation(cluster);
+    change(cluster, mark.name, 1, null);
 
-  expect(refused.errorMessage).toContain('config unset topic _schemas schema.registry.managed');
-  expect(operation(cluster).errorCode).toBe('NONE');
-});
+    expect(refused.errorMessage).toContain('config unset topic _schemas schema.registry.managed');
+    expect(operation(cluster).errorCode).toBe('NONE');
+  },
+);
 
 test('AlterConfigs keeps schema.registry.managed unless the request sets it to false', () => {
   const cluster = createCluster();

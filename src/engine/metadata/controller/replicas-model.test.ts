@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeMetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { finishSteps, type MaybeSteps } from '#util';
@@ -385,9 +385,9 @@ function restartAndCheckReassignments(cluster: DataCluster): void {
   }
 }
 
-test('after random failures of brokers and disks, no clean election loses an acknowledged record (P1, P4, P5, P7, R7)', () => {
+test('after random failures of brokers and disks, no clean election loses an acknowledged record (P1, P4, P5, P7, R7)', async () => {
   let acknowledged = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 40, maxLength: 80 }), (steps) => {
       const cluster = new DataCluster().startBrokers(...brokerIds) as DataCluster;
       cluster.createTopics([createTopicRequestWithFlushMode('disk', 3), createTopicRequestWithFlushMode('os', 2)]);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { zeroUuid } from '#protocol';
 import { topicConfigs, topicConfigsHiddenIfUnset } from '../configs/topic-configs.ts';
@@ -137,8 +137,8 @@ test('names of built-in JavaScript properties, such as constructor, are valid to
   expect(cluster.image.topics.all().map(({ name }) => name)).toEqual([...names].sort());
 });
 
-test('CreateTopics either creates a topic with exactly the requested name, or rejects the name', () => {
-  fc.assert(
+test('CreateTopics either creates a topic with exactly the requested name, or rejects the name', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.stringMatching(/^[a-zA-Z0-9._-]{1,10}$/)), (name) => {
       const cluster = createClusterOfThree();
       const [row] = cluster.createTopics([createTopicRequest(name)]);
@@ -461,19 +461,19 @@ test('thousands of topics are created in steps, so that they do not block the ev
 test.each([
   { ignoresCase: false, expected: 'NONE' },
   { ignoresCase: true, expected: 'INVALID_TOPIC_EXCEPTION' },
-])('with ignoresCase=$ignoresCase, a topic name that differs from an existing name only in case gets $expected', ({
-  ignoresCase,
-  expected,
-}) => {
-  const cluster = new TestCluster({ settings: { nameRules: { ignoresCase, canStore: () => true } } }).startBrokers(1);
-  const create = (...names: string[]) => cluster.createTopics(names.map((name) => createTopicRequest(name))).map((row) => row.errorCode);
+])(
+  'with ignoresCase=$ignoresCase, a topic name that differs from an existing name only in case gets $expected',
+  ({ ignoresCase, expected }) => {
+    const cluster = new TestCluster({ settings: { nameRules: { ignoresCase, canStore: () => true } } }).startBrokers(1);
+    const create = (...names: string[]) => cluster.createTopics(names.map((name) => createTopicRequest(name))).map((row) => row.errorCode);
 
-  expect(create('orders', 'Orders', 'a.b')).toEqual(['NONE', expected, 'NONE']);
-  cluster.replaceController();
+    expect(create('orders', 'Orders', 'a.b')).toEqual(['NONE', expected, 'NONE']);
+    cluster.replaceController();
 
-  expect(create('ORDERS', '__Cluster_Metadata', '__CONSUMER_OFFSETS')).toEqual([expected, expected, expected]);
-  expect(create('A_b', '__consumer_offsets')).toEqual(['NONE', 'NONE']);
-});
+    expect(create('ORDERS', '__Cluster_Metadata', '__CONSUMER_OFFSETS')).toEqual([expected, expected, expected]);
+    expect(create('A_b', '__consumer_offsets')).toEqual(['NONE', 'NONE']);
+  },
+);
 
 test('a topic is rejected with an explanation if its name is not a valid directory name on the disk', () => {
   const nameRules = { ignoresCase: true, canStore: (name: string) => name !== 'con.x-0' };

@@ -259,20 +259,20 @@ test('a broker copies only a few large partitions at once, and never a partition
   expect([cluster.step(), cluster.step()]).toEqual([2, 0]);
 });
 
-test.each([
-  'the same plan',
-  'a new plan',
-])('with %s, running moves reduce the free disk space that is available for further moves', (which) => {
-  const cluster = new GoalCluster().startBrokers(1, 2).withTopic('orders', [1], [1], [1]);
-  cluster.partitionBytes = 1000;
-  cluster.freeBytes = { 2: 2500 };
-  cluster.alter({ retire: [1] });
-  const plan = cluster.plan();
+test.each(['the same plan', 'a new plan'])(
+  'with %s, running moves reduce the free disk space that is available for further moves',
+  (which) => {
+    const cluster = new GoalCluster().startBrokers(1, 2).withTopic('orders', [1], [1], [1]);
+    cluster.partitionBytes = 1000;
+    cluster.freeBytes = { 2: 2500 };
+    cluster.alter({ retire: [1] });
+    const plan = cluster.plan();
 
-  const started = [cluster.step(plan), cluster.step(which === 'a new plan' ? cluster.plan() : plan)];
+    const started = [cluster.step(plan), cluster.step(which === 'a new plan' ? cluster.plan() : plan)];
 
-  expect([started, cluster.obstacles]).toEqual([[2, 0], ['disk-full 2']]);
-});
+    expect([started, cluster.obstacles]).toEqual([[2, 0], ['disk-full 2']]);
+  },
+);
 
 test('a retirement skips the least loaded broker if its disk has no room', () => {
   const cluster = new GoalCluster().startBrokers(1, 2, 3).withTopic('orders', [1], [1], [2], [2]);

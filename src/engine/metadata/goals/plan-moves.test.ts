@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { finishSteps } from '#util';
 import type { Balancing, Layout, Move, PartitionLayout } from './layout.ts';
@@ -59,8 +59,8 @@ function layouts({ maxBrokers = 8, maxPartitions = 40, hasOutages = false }): fc
   });
 }
 
-function forAll(arbitrary: fc.Arbitrary<Layout>, check: (layout: Layout) => void): void {
-  fc.assert(fc.property(arbitrary, check), { numRuns });
+async function forAll(arbitrary: fc.Arbitrary<Layout>, check: (layout: Layout) => void): Promise<void> {
+  await fc.assert(fc.property(arbitrary, check), { numRuns });
 }
 
 /** Brokers 1, 2, ... in the given racks. `topics` are placed round-robin on the first `used` brokers. */
@@ -114,8 +114,8 @@ function bruteForce(layout: Layout): { squares: number; copies: number } {
 }
 
 describe.each(['nothing', 'counts', 'bytes'] as const)('balancing %s', (balancing) => {
-  test('after a plan, each partition has its replication factor on brokers that are not retiring, and a second plan is empty', () => {
-    forAll(layouts({ hasOutages: true }), (layout) => {
+  test('after a plan, each partition has its replication factor on brokers that are not retiring, and a second plan is empty', async () => {
+    await forAll(layouts({ hasOutages: true }), (layout) => {
       const moves = plan(layout, balancing);
 
       const result = applied(layout, moves);
@@ -129,14 +129,14 @@ describe.each(['nothing', 'counts', 'bytes'] as const)('balancing %s', (balancin
     });
   });
 
-  test('the plan does not depend on the order of the brokers', () => {
-    forAll(layouts({ maxPartitions: 10 }), (layout) => {
+  test('the plan does not depend on the order of the brokers', async () => {
+    await forAll(layouts({ maxPartitions: 10 }), (layout) => {
       expect(plan({ ...layout, brokers: layout.brokers.toReversed() }, balancing)).toEqual(plan(layout, balancing));
     });
   });
 
-  test('an unavailable broker gets a replica only if it spreads the partition over racks better than any available broker', () => {
-    forAll(layouts({ maxPartitions: 10, hasOutages: true }), (layout) => {
+  test('an unavailable broker gets a replica only if it spreads the partition over racks better than any available broker', async () => {
+    await forAll(layouts({ maxPartitions: 10, hasOutages: true }), (layout) => {
       const available = stayingOf(layout).flatMap(({ id, isAvailable }) => (isAvailable ? [id] : []));
 
       for (const { partition, to } of plan(layout, balancing)) {
@@ -150,8 +150,8 @@ describe.each(['nothing', 'counts', 'bytes'] as const)('balancing %s', (balancin
 });
 
 describe.each(['counts', 'bytes'] as const)('balancing %s', (balancing) => {
-  test('balancing spreads each partition over racks, evens out leaders, and evens out replicas within each rack', () => {
-    forAll(layouts({}), (layout) => {
+  test('balancing spreads each partition over racks, evens out leaders, and evens out replicas within each rack', async () => {
+    await forAll(layouts({}), (layout) => {
       const result = applied(layout, plan(layout, balancing));
 
       expect(countPoorlySpread(result)).toBe(0);
@@ -163,8 +163,8 @@ describe.each(['counts', 'bytes'] as const)('balancing %s', (balancing) => {
     });
   });
 
-  test('the replica counts of the brokers are as even as the best result of a brute-force search', () => {
-    forAll(layouts({ maxBrokers: 4, maxPartitions: 6 }), (layout) => {
+  test('the replica counts of the brokers are as even as the best result of a brute-force search', async () => {
+    await forAll(layouts({ maxBrokers: 4, maxPartitions: 6 }), (layout) => {
       const result = applied(layout, plan(layout, balancing));
 
       expect(sum(loadsOf(result, 'replicas').map((count) => count ** 2))).toBe(bruteForce(layout).squares);
@@ -199,8 +199,8 @@ describe.each(['counts', 'bytes'] as const)('balancing %s', (balancing) => {
 });
 
 describe('balancing nothing', () => {
-  test('a plan copies only missing replicas, keeps preferred leaders that stay, and uses as many new racks as possible', () => {
-    forAll(layouts({ hasOutages: true }), (layout) => {
+  test('a plan copies only missing replicas, keeps preferred leaders that stay, and uses as many new racks as possible', async () => {
+    await forAll(layouts({ hasOutages: true }), (layout) => {
       const staying = stayingOf(layout).map(({ id }) => id);
 
       for (const { partition, to } of plan(layout, 'nothing')) {
@@ -251,8 +251,8 @@ test('preferred leaders are balanced by a chain of replica reorderings, so that 
   expect(plan({ ...cluster('aaaa', 4, {}), partitions }, 'counts').map(copiesOf)).toEqual([0, 0]);
 });
 
-test('balancing by counts copies at most 3 % more replicas than a brute-force solution', () => {
-  const samples = fc.sample(layouts({ maxBrokers: 4, maxPartitions: 6 }), { numRuns, seed: 1, unbiased: true });
+test('balancing by counts copies at most 3 % more replicas than a brute-force solution', async () => {
+  const samples = await fc.sample(fc.noBias(layouts({ maxBrokers: 4, maxPartitions: 6 })), { numRuns, seed: 1 });
 
   const copies = sum(samples.flatMap((layout) => plan(layout, 'counts').map(copiesOf)));
 
@@ -262,7 +262,7 @@ test('balancing by counts copies at most 3 % more replicas than a brute-force so
 describe('balancing bytes', () => {
   const twoBrokers = (bytes: (index: number) => number) => cluster('aa', 2, { orders: { partitions: 40, factor: 1, bytes } });
 
-  test("with many partitions per broker, a balance brings the brokers' disk usage within 10 % of each other", () => {
+  test("with many partitions per broker, a balance brings the brokers' disk usage within 10 % of each other", async () => {
     const sizes = fc.array(fc.integer({ min: 10, max: 100 }), { minLength: 60, maxLength: 60 });
     const shapes = fc.tuple(
       fc.constantFrom('aaaaa', 'abcabc', 'abcd'),
@@ -273,7 +273,7 @@ describe('balancing bytes', () => {
     const skewed = shapes.map(([racks, factor, used, sizes]) =>
       cluster(racks, used, { orders: { partitions: 60, factor, bytes: (index) => sizes[index]! * mebibyte } }),
     );
-    forAll(skewed, (layout) => {
+    await forAll(skewed, (layout) => {
       const bytes = loadsOf(applied(layout, plan(layout, 'bytes')), 'bytes');
 
       expect(Math.max(...bytes) / Math.min(...bytes)).toBeLessThanOrEqual(1.1);

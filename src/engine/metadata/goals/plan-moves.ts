@@ -15,7 +15,7 @@ export function* planMoves(layout: Layout, balancing: Balancing): Steps<Move[]> 
   // Repeat until a round changes nothing. Planning again from the resulting layout then changes nothing either. So the planner is
   // idempotent, even if its heuristics miss improvements.
   let planned = layout.partitions;
-  for (let hasChanged = true; hasChanged; ) {
+  for (let hasChanged = true; hasChanged;) {
     const draft = yield* Draft.of({ brokers: layout.brokers, partitions: planned });
     yield* improve(draft, balancing);
     const next: PartitionLayout[] = [];

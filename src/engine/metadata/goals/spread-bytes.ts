@@ -26,7 +26,7 @@ const maxCandidates = 4;
 export function* spreadBytes(draft: Draft): Steps<void> {
   const meanBytes = draft.available.reduce((sum, broker) => sum + broker.bytes, 0) / draft.available.length;
   const stuck = new Map(draft.available.map((broker) => [broker, new Set<DraftBroker>()]));
-  for (let ratio = startRatio; ; ) {
+  for (let ratio = startRatio; ;) {
     const pair = findWidestPair(draft, ratio, stuck);
     if (pair === undefined) return;
     const [heavy, light] = pair;

@@ -109,7 +109,7 @@ export function leaderMove(draft: Draft): Transfer {
 export function* spread(draft: Draft, transfer: Transfer): Steps<void> {
   // Repeat until a pass makes no transfer, which proves that no path is left. One pass is not enough: it skips known dead ends, but its own
   // transfers can reopen them.
-  for (let hasTransferred = true; hasTransferred; ) {
+  for (let hasTransferred = true; hasTransferred;) {
     hasTransferred = false;
     const paths = new Paths(draft, transfer);
     const sources = new Set(draft.available);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { chooseVoters, nextVoterChange, type QuorumLayout, type QuorumMember } from './voters.ts';
 
@@ -52,7 +52,7 @@ test.each([
   expect(converge(layoutOf(members, changes as Partial<QuorumLayout>)).map(({ change }) => change)).toEqual(expected);
 });
 
-test('voter changes end in a stable voter set, and a majority of the voters is up after every change (O3)', () => {
+test('voter changes end in a stable voter set, and a majority of the voters is up after every change (O3)', async () => {
   const member = fc.record({
     rack: fc.constantFrom('a', 'b', 'c'),
     isVoter: fc.boolean(),
@@ -64,7 +64,7 @@ test('voter changes end in a stable voter set, and a majority of the voters is u
     return voters.filter(({ state }) => state === 'up').length > voters.length / 2;
   };
   const layouts = fc.tuple(fc.array(member, { minLength: 1, maxLength: 8 }), fc.constantFrom(0, 1, 3, 5), fc.boolean());
-  fc.assert(
+  await fc.assert(
     fc.property(layouts, ([drawn, target, expectsThird]) => {
       const members = drawn
         .map((each, index) => ({ ...each, id: index + 1, isPinned: false }))

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { AclPatternType } from '#protocol';
 import { createUuid } from '../testing.ts';
@@ -26,7 +26,7 @@ test('ACLs with very long names are found by their content, with keys that do no
   expect(aclContentKey(stored!).length).toBeLessThan(2000);
 });
 
-test('an indexed lookup of the ACLs for a topic finds the same ACLs as a scan over all ACLs', () => {
+test('an indexed lookup of the ACLs for a topic finds the same ACLs as a scan over all ACLs', async () => {
   const changes = fc.array(
     fc.record({
       id: fc.nat({ max: 12 }),
@@ -35,7 +35,7 @@ test('an indexed lookup of the ACLs for a topic finds the same ACLs as a scan ov
       remove: fc.boolean(),
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(changes, fc.integer({ min: 1, max: 4 }), names, (history, batch, topic) => {
       const all = new Map<string, AccessControlEntry>();
       let acls = Acls.empty;

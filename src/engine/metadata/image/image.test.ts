@@ -1,5 +1,5 @@
 import { inspect, isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeMetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { finishSteps } from '#util';
@@ -19,8 +19,8 @@ function textOfImage(image: MetadataImage): string {
   return inspect(recordsOfImage(image), { depth: null, maxArrayLength: null });
 }
 
-test('a metadata image that is converted to records and back stays the same', () => {
-  fc.assert(
+test('a metadata image that is converted to records and back stays the same', async () => {
+  await fc.assert(
     fc.property(randomHistories, (history) => {
       const image = applyRecords(history, position);
 
@@ -38,16 +38,16 @@ test('a metadata image that is converted to records and back stays the same', ()
   );
 });
 
-test('a metadata record stays the same after encoding and decoding', () => {
-  fc.assert(
+test('a metadata record stays the same after encoding and decoding', async () => {
+  await fc.assert(
     fc.property(randomHistories, (history) => {
       for (const record of history) expect(decodeMetadataRecord(encodeRecord(record, 30))).toEqual(record);
     }),
   );
 });
 
-test('the metadata image does not depend on how records are grouped into batches, and earlier images never change (R7)', () => {
-  fc.assert(
+test('the metadata image does not depend on how records are grouped into batches, and earlier images never change (R7)', async () => {
+  await fc.assert(
     fc.property(randomHistories, fc.integer({ min: 1, max: 9 }), (history, batch) => {
       let image = emptyImage;
       const taken: { image: MetadataImage; content: string }[] = [];
@@ -62,8 +62,8 @@ test('the metadata image does not depend on how records are grouped into batches
   );
 });
 
-test('a metadata delta contains exactly the topics and partitions that differ between two metadata images', () => {
-  fc.assert(
+test('a metadata delta contains exactly the topics and partitions that differ between two metadata images', async () => {
+  await fc.assert(
     fc.property(randomHistories, fc.nat({ max: 60 }), (history, cut) => {
       const before = applyRecords(history.slice(0, cut));
       const builder = new ImageBuilder(before);
@@ -90,8 +90,8 @@ test('a metadata delta contains exactly the topics and partitions that differ be
   );
 });
 
-test('loading a metadata snapshot creates the same delta as reading the records of the metadata log', () => {
-  fc.assert(
+test('loading a metadata snapshot creates the same delta as reading the records of the metadata log', async () => {
+  await fc.assert(
     fc.property(randomHistories, fc.nat({ max: 60 }), (history, cut) => {
       const before = applyRecords(history.slice(0, cut));
       const builder = new ImageBuilder(before);

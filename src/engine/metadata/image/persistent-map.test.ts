@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { PersistentMap } from './persistent-map.ts';
 
@@ -9,8 +9,8 @@ const operations = fc.array(
   },
 );
 
-test('a persistent map has the same entries as a JavaScript Map, and earlier versions never change', () => {
-  fc.assert(
+test('a persistent map has the same entries as a JavaScript Map, and earlier versions never change', async () => {
+  await fc.assert(
     fc.property(operations, (list) => {
       const plain = new Map<string, number>();
       let map = PersistentMap.empty<string, number>();
@@ -31,8 +31,8 @@ test('a persistent map has the same entries as a JavaScript Map, and earlier ver
   );
 });
 
-test('changing many entries of a persistent map at once has the same result as changing them one by one', () => {
-  fc.assert(
+test('changing many entries of a persistent map at once has the same result as changing them one by one', async () => {
+  await fc.assert(
     fc.property(operations, fc.nat({ max: 400 }), (list, cut) => {
       const change = (map: PersistentMap<string, number>, { key, value }: (typeof list)[number]) =>
         value === null ? map.delete(key) : map.set(key, value);

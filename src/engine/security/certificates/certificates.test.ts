@@ -68,16 +68,14 @@ test('a broker without the key of its CA cannot renew its certificate or create 
   expect([await files.renewCertificate(1, hosts), files.tokenIssuer(), files.find('authorityKey')]).toEqual([false, undefined, undefined]);
 });
 
-test.each([
-  'a, URI:urn:kafka-lite-cluster:broker:1',
-  'kafka:9092',
-  '',
-  '*.example.org',
-])('a certificate cannot contain "%s"', async (host) => {
-  const request = { brokerId: 2, hosts: [host], publicKey: createKey().publicKey };
+test.each(['a, URI:urn:kafka-lite-cluster:broker:1', 'kafka:9092', '', '*.example.org'])(
+  'a certificate cannot contain "%s"',
+  async (host) => {
+    const request = { brokerId: 2, hosts: [host], publicKey: createKey().publicKey };
 
-  await expect(files.issue(files.issuerOf()!.id, request)).rejects.toThrow('a name of the broker is not valid');
-});
+    await expect(files.issue(files.issuerOf()!.id, request)).rejects.toThrow('a name of the broker is not valid');
+  },
+);
 
 test('a permanent certificate expires with its CA', async () => {
   now += 1000 * dayMs;

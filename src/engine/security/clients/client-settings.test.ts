@@ -13,16 +13,16 @@ test('a client without security settings uses plaintext connections without a lo
   expect(await read({ 'security.protocol': 'PLAINTEXT', 'sasl.jaas.config': jaas })).toEqual({});
 });
 
-test.each([
-  { 'sasl.jaas.config': jaas },
-  { 'sasl.username': 'alice', 'sasl.password': 'se;cret' },
-])('the user and password in %o are used for Kafka and HTTP', async (settings) => {
-  const { sasl, tls, authorization } = await read({ 'security.protocol': 'sasl_ssl', 'sasl.mechanism': 'PLAIN', ...settings });
+test.each([{ 'sasl.jaas.config': jaas }, { 'sasl.username': 'alice', 'sasl.password': 'se;cret' }])(
+  'the user and password in %o are used for Kafka and HTTP',
+  async (settings) => {
+    const { sasl, tls, authorization } = await read({ 'security.protocol': 'sasl_ssl', 'sasl.mechanism': 'PLAIN', ...settings });
 
-  expect(String(await sasl!.start(broker).next(undefined))).toBe('\0alice\0se;cret');
-  expect(await authorization!()).toBe(`Basic ${Buffer.from('alice:se;cret').toString('base64')}`);
-  expect(tls).toEqual({ verifiesHost: true });
-});
+    expect(String(await sasl!.start(broker).next(undefined))).toBe('\0alice\0se;cret');
+    expect(await authorization!()).toBe(`Basic ${Buffer.from('alice:se;cret').toString('base64')}`);
+    expect(tls).toEqual({ verifiesHost: true });
+  },
+);
 
 test('an empty ssl.endpoint.identification.algorithm disables the check of the host name', async () => {
   expect((await read({ 'security.protocol': 'SSL', 'ssl.endpoint.identification.algorithm': '' })).tls).toEqual({ verifiesHost: false });

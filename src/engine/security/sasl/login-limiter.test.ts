@@ -122,19 +122,19 @@ test('logins with invented user names do not evict the queue of another user, an
 test.each([
   { firstCheckMs: 12_000, accepted: 5_000 },
   { firstCheckMs: 16_000, accepted: 10 },
-])('of 5,000 clients that start together, $accepted can log in if the first password check takes $firstCheckMs ms', async ({
-  firstCheckMs,
-  accepted,
-}) => {
-  await guess(2);
-  const derived = sleep(clock, firstCheckMs).then(() => 'accepted');
-  const attempt = { user: 'alice', password: 'secret', source: '10.0.0.1' };
+])(
+  'of 5,000 clients that start together, $accepted can log in if the first password check takes $firstCheckMs ms',
+  async ({ firstCheckMs, accepted }) => {
+    await guess(2);
+    const derived = sleep(clock, firstCheckMs).then(() => 'accepted');
+    const attempt = { user: 'alice', password: 'secret', source: '10.0.0.1' };
 
-  const outcomes = Promise.allSettled(Array.from({ length: 5_000 }, () => limiter.run(attempt, () => derived)));
-  await clock.advance(firstCheckMs);
+    const outcomes = Promise.allSettled(Array.from({ length: 5_000 }, () => limiter.run(attempt, () => derived)));
+    await clock.advance(firstCheckMs);
 
-  expect((await outcomes).filter(({ status }) => status === 'fulfilled')).toHaveLength(accepted);
-});
+    expect((await outcomes).filter(({ status }) => status === 'fulfilled')).toHaveLength(accepted);
+  },
+);
 
 test('login attempts leave the queue immediately when their connections close, and their passwords are never checked', async () => {
   const closing = new AbortController();

@@ -102,21 +102,21 @@ test('after a long time without logins, a withdrawn key is rejected even if the 
   expect(await isAccepted).toBe(false);
 });
 
-test.each([
-  [[next.jwk]],
-  [[]],
-])('after an outage of the identity provider, a withdrawn key stops working at the first refresh', async (remaining) => {
-  const { provider, clock, accepts } = await start(keySet(current.jwk));
-  await accepts(current.sign());
-  provider.answer = { status: 503, body: '' };
-  await clock.advance(refreshMs);
-  expect(await accepts(current.sign())).toBe(true);
+test.each([[[next.jwk]], [[]]])(
+  'after an outage of the identity provider, a withdrawn key stops working at the first refresh',
+  async (remaining) => {
+    const { provider, clock, accepts } = await start(keySet(current.jwk));
+    await accepts(current.sign());
+    provider.answer = { status: 503, body: '' };
+    await clock.advance(refreshMs);
+    expect(await accepts(current.sign())).toBe(true);
 
-  provider.answer = keySet(...remaining);
-  await clock.advance(5_000);
+    provider.answer = keySet(...remaining);
+    await clock.advance(5_000);
 
-  expect(await accepts(current.sign())).toBe(false);
-});
+    expect(await accepts(current.sign())).toBe(false);
+  },
+);
 
 test('a new signing key works at once, but tokens with unknown keys cause at most one key request in 5 s', async () => {
   const { provider, accepts } = await start(keySet(current.jwk));

@@ -1,4 +1,4 @@
-import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
+import { createPublicKey, type KeyObject, type webcrypto } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { backoffs, type Clock, type Disk, fetchText, type Logger, waitUpTo } from '#platform';
 import { KafkaError } from '#protocol';
@@ -153,7 +153,7 @@ function keysWithId(keys: readonly SigningKey[], id: string | undefined): KeyObj
 }
 
 /** Parses a member of a key set. Skips keys for encryption and keys of unknown types, as RFC 7517 requires. */
-function parseKey(jwk: JsonWebKey): SigningKey[] {
+function parseKey(jwk: webcrypto.JsonWebKey & { kid?: unknown }): SigningKey[] {
   try {
     const { kid, use = 'sig', key_ops: operations = ['verify'] } = jwk;
     if (use !== 'sig' || !(operations as string[]).includes('verify')) return [];

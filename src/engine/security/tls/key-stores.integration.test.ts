@@ -150,18 +150,14 @@ function encryptWith(cipher: string, iterations = 2048): Record<string, string> 
   return { 'ssl.keystore.location': path('old.pem'), 'ssl.key.password': 'secret' };
 }
 
-test.each([
-  'PBE-SHA1-RC4-128',
-  'PBE-SHA1-RC4-40',
-  'PBE-SHA1-RC2-128',
-  'PBE-SHA1-RC2-40',
-  'PBE-SHA1-3DES',
-  'PBE-MD5-DES',
-])('a PEM key with %s is read, as in Kafka', async (cipher) => {
-  const { key, passphrase } = await read(encryptWith(cipher));
+test.each(['PBE-SHA1-RC4-128', 'PBE-SHA1-RC4-40', 'PBE-SHA1-RC2-128', 'PBE-SHA1-RC2-40', 'PBE-SHA1-3DES', 'PBE-MD5-DES'])(
+  'a PEM key with %s is read, as in Kafka',
+  async (cipher) => {
+    const { key, passphrase } = await read(encryptWith(cipher));
 
-  expect(new X509Certificate(broker.cert).checkPrivateKey(createPrivateKey({ key: key!, passphrase }))).toBe(true);
-});
+    expect(new X509Certificate(broker.cert).checkPrivateKey(createPrivateKey({ key: key!, passphrase }))).toBe(true);
+  },
+);
 
 test('a legacy key has different errors for a wrong password and for an unsupported encryption', async () => {
   await expect(read({ ...encryptWith('PBE-SHA1-RC4-128'), 'ssl.key.password': 'other' })).rejects.toThrow('ssl.key.password: ');

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { buildEndTransactionMarker, buildRecordBatch, RecordBatch, type RecordInput } from '#protocol';
 import { defaultLogConfig, type LogDirectory, type PartitionLog } from '../index.ts';
@@ -273,7 +273,7 @@ class RandomRun {
 
 test('after random writes, transactions, compactions and crashes, consumers read the latest value of each key and no deleted record (S10, T11)', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(operations, { minLength: 10, maxLength: 60 }), (steps) => new RandomRun().play(steps)),
+    fc.property(fc.array(operations, { minLength: 10, maxLength: 60 }), (steps) => new RandomRun().play(steps)),
     { numRuns: 150 },
   );
 });

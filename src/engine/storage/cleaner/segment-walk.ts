@@ -47,7 +47,7 @@ export async function walkSegment(
     ioQuota.take(bytes.length, maxBytesPerSecond, clock.monotonic());
     const throttleMs = ioQuota.throttleMs(maxBytesPerSecond, clock.monotonic());
     await waitFor(throttleMs > 0 ? sleep(clock, throttleMs, signal) : undefined);
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const batch = new RecordBatch(bytes.subarray(at, (at += batchSizeAt(bytes, at))));
       if (!(await visit(batch, position + at === segment.size))) return;
       const pause = clock.scheduler.pause();

@@ -27,7 +27,7 @@ export const compactedTopicConfig: LogConfig = {
 /** Reads all batches of a log, with many small fetches. */
 export async function readAllBatches(log: PartitionLog, upTo = log.logEndOffset): Promise<RecordBatch[]> {
   const batches: RecordBatch[] = [];
-  for (let offset = log.logStartOffset; offset < upTo; ) {
+  for (let offset = log.logStartOffset; offset < upTo;) {
     const found = [...batchesIn(Buffer.from(await readBatches(log, offset, 300, upTo)))];
     if (found.length === 0) break;
     batches.push(...found);

@@ -129,7 +129,7 @@ export class DirectoryRetention implements SizeLimits {
   async #applySizeLimits(): Promise<void> {
     const { logs } = this.#options;
     const handled = new Set<PartitionLog>();
-    for (let isComplete = false; !isComplete; ) {
+    for (let isComplete = false; !isComplete;) {
       // All rolls and config changes of one tick share a check.
       await this.#host.clock.nextTurn();
       if (!this.#isRunning) return;
@@ -159,7 +159,8 @@ export class DirectoryRetention implements SizeLimits {
 
   #findProblem(limitBytes: number, usedBytes: number, keptBytes: number): string | undefined {
     const limit = `${totalSizeConfig} (${formatBytes(limitBytes)})`;
-    const rest = keptBytes > warningShare * limitBytes ? '' : '. It also keeps the guaranteed size of each topic, and deletes only whole segments';
+    const rest =
+      keptBytes > warningShare * limitBytes ? '' : '. It also keeps the guaranteed size of each topic, and deletes only whole segments';
     if (keptBytes > warningShare * limitBytes || usedBytes > toleratedExcess * limitBytes)
       return `${limit} has too little to delete: the logs take ${formatBytes(usedBytes)}, and ${formatBytes(keptBytes)} of that are protected, or wait for followers or the backup${rest}`;
     const { freeBytes, totalBytes } = this.#host.monitor.status;

@@ -137,37 +137,36 @@ describe('opening and closing a data directory', () => {
     expect(world.disk.list('/data').filter((name) => name.endsWith('-delete'))).toEqual([]);
   });
 
-  test.each([
-    'leader-epoch-checkpoint',
-    'recovery-point-offset-checkpoint',
-    'log-start-offset-checkpoint',
-  ])('a topic that is deleted and recreated while %s is being written keeps its new records after a power failure', async (file) => {
-    const world = startWorld();
-    const { directory, log } = await createLog(world);
-    for (let offset = 0; offset < 10; offset++) log.append(batchOf(['old']), { leaderEpoch: 0, origin: 'client' });
-    await log.syncFiles();
-    log.highWatermark = 10n;
-    const disk = Promise.withResolvers<void>();
-    delaySyncs(world, file, () => disk.promise);
-    log.append(batchOf(['old']), { leaderEpoch: 1, origin: 'client' });
-    log.syncFiles().catch(() => {});
-    directory.checkpoint().catch(() => {});
-    log.incrementLogStartOffset(8n).catch(() => {});
-    await waitForDisk();
+  test.each(['leader-epoch-checkpoint', 'recovery-point-offset-checkpoint', 'log-start-offset-checkpoint'])(
+    'a topic that is deleted and recreated while %s is being written keeps its new records after a power failure',
+    async (file) => {
+      const world = startWorld();
+      const { directory, log } = await createLog(world);
+      for (let offset = 0; offset < 10; offset++) log.append(batchOf(['old']), { leaderEpoch: 0, origin: 'client' });
+      await log.syncFiles();
+      log.highWatermark = 10n;
+      const disk = Promise.withResolvers<void>();
+      delaySyncs(world, file, () => disk.promise);
+      log.append(batchOf(['old']), { leaderEpoch: 1, origin: 'client' });
+      log.syncFiles().catch(() => {});
+      directory.checkpoint().catch(() => {});
+      log.incrementLogStartOffset(8n).catch(() => {});
+      await waitForDisk();
 
-    await directory.deletePartition('orders', 0);
-    const creation = directory.createPartition('orders', 0, 'YW5vdGhlci10b3BpYy1pZA');
-    await waitForDisk();
-    disk.resolve();
-    const created = await creation;
-    created.append(batchOf(['new']), { leaderEpoch: 0, origin: 'client' });
-    await created.flush();
-    world.disk = world.disk.crash('strict');
+      await directory.deletePartition('orders', 0);
+      const creation = directory.createPartition('orders', 0, 'YW5vdGhlci10b3BpYy1pZA');
+      await waitForDisk();
+      disk.resolve();
+      const created = await creation;
+      created.append(batchOf(['new']), { leaderEpoch: 0, origin: 'client' });
+      await created.flush();
+      world.disk = world.disk.crash('strict');
 
-    const restarted = await openDirectory(world);
-    expect(restarted.failedPartitions()).toEqual([]);
-    expect(await contentOf(restarted.partition('orders', 0)!)).toEqual(['0:new']);
-  });
+      const restarted = await openDirectory(world);
+      expect(restarted.failedPartitions()).toEqual([]);
+      expect(await contentOf(restarted.partition('orders', 0)!)).toEqual(['0:new']);
+    },
+  );
 
   test('if the disk has no space to rename the directory of a deleted partition, the deletion is repeated', async () => {
     const world = startWorld();
@@ -432,26 +431,26 @@ describe('the topic configuration of a log', () => {
 });
 
 describe('reading a log', () => {
-  test.each([
-    'cache',
-    'file',
-  ])('a read from the %s returns only whole batches, and returns the first batch even if it exceeds the maximum size', async (from) => {
-    const world = startWorld();
-    const created = await createLog(world, { indexIntervalBytes: 100 });
-    for (let i = 0; i < 30; i += 3) created.log.append(batchOf([`${i}`, `${i + 1}`, `${i + 2}`]), producerAppend);
-    const log = from === 'cache' ? created.log : await reopenLog(world, created.directory);
-    expect(log.read({ fetchOffset: 0n, maxBytes: 1, upTo: 30n }) instanceof Promise).toBe(from === 'file');
-    const size = log.segments.size / 10;
+  test.each(['cache', 'file'])(
+    'a read from the %s returns only whole batches, and returns the first batch even if it exceeds the maximum size',
+    async (from) => {
+      const world = startWorld();
+      const created = await createLog(world, { indexIntervalBytes: 100 });
+      for (let i = 0; i < 30; i += 3) created.log.append(batchOf([`${i}`, `${i + 1}`, `${i + 2}`]), producerAppend);
+      const log = from === 'cache' ? created.log : await reopenLog(world, created.directory);
+      expect(log.read({ fetchOffset: 0n, maxBytes: 1, upTo: 30n }) instanceof Promise).toBe(from === 'file');
+      const size = log.segments.size / 10;
 
-    expect(textsOf(await readBatches(log, 4n, 1, 30n))).toEqual(['3:3', '4:4', '5:5']);
-    expect(await readBatches(log, 4n, 1, 30n, false)).toHaveLength(0);
-    expect(textsOf(await readBatches(log, 4n, size * 2.5, 30n))).toHaveLength(6);
-    expect(textsOf(await readBatches(log, 4n, 10_000, 8n))).toEqual(['3:3', '4:4', '5:5']);
-    expect(await readBatches(log, 4n, 10_000, 5n)).toHaveLength(0);
-    expect(textsOf(await readBatches(log, 27n, 10_000, 30n))).toEqual(['27:27', '28:28', '29:29']);
-    expect(await readBatches(log, 30n, 10_000, 30n)).toHaveLength(0);
-    await expect(readBatches(log, 31n, 1, 30n)).rejects.toThrow(expect.objectContaining({ errorName: 'OFFSET_OUT_OF_RANGE' }));
-  });
+      expect(textsOf(await readBatches(log, 4n, 1, 30n))).toEqual(['3:3', '4:4', '5:5']);
+      expect(await readBatches(log, 4n, 1, 30n, false)).toHaveLength(0);
+      expect(textsOf(await readBatches(log, 4n, size * 2.5, 30n))).toHaveLength(6);
+      expect(textsOf(await readBatches(log, 4n, 10_000, 8n))).toEqual(['3:3', '4:4', '5:5']);
+      expect(await readBatches(log, 4n, 10_000, 5n)).toHaveLength(0);
+      expect(textsOf(await readBatches(log, 27n, 10_000, 30n))).toEqual(['27:27', '28:28', '29:29']);
+      expect(await readBatches(log, 30n, 10_000, 30n)).toHaveLength(0);
+      await expect(readBatches(log, 31n, 1, 30n)).rejects.toThrow(expect.objectContaining({ errorName: 'OFFSET_OUT_OF_RANGE' }));
+    },
+  );
 
   test('a fetch during a truncation returns only records that remain in the log', async () => {
     const world = startWorld();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { findSizeCaps, type SizedLog } from './size-caps.ts';
 
@@ -26,7 +26,7 @@ test.each([
   expect(sizesAfter(logs, 1000)).toEqual(sizes);
 });
 
-test('caps never shorten a protected log, or take the logs below the limit', () => {
+test('caps never shorten a protected log, or take the logs below the limit', async () => {
   const logs = fc.array(fc.tuple(fc.nat(8), fc.nat(5000)), { maxLength: 30 });
   const property = fc.property(logs, fc.integer({ min: 1, max: 50_000 }), (drawn, limit) => {
     const all = drawn.map(([topic, bytes]) => log(`t${topic}`, bytes, topic > 1));
@@ -37,10 +37,10 @@ test('caps never shorten a protected log, or take the logs below the limit', () 
     const protectedBytes = sum(all.map(({ isShortenable, retainedBytes }) => (isShortenable ? 0 : retainedBytes)));
     if (protectedBytes < limit / 2) expect(sum(sizes)).toBeLessThanOrEqual(limit + all.length);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
-test('whole segments keep a topic at or above its cap, by at most a twentieth and one segment', () => {
+test('whole segments keep a topic at or above its cap, by at most a twentieth and one segment', async () => {
   const partitions = fc.array(fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1, maxLength: 5 }), { minLength: 1, maxLength: 200 });
   const property = fc.property(partitions, fc.integer({ min: 1, max: 100 }), (drawn, percent) => {
     const logs = drawn.map((older) => ({ ...log('a', sum(older) + 1), retainedSegmentBytes: [...older, 1] }));
@@ -54,5 +54,5 @@ test('whole segments keep a topic at or above its cap, by at most a twentieth an
     if (caps.size > 0) expect(sum(sizes)).toBeGreaterThanOrEqual(limit);
     expect(sum(sizes)).toBeLessThanOrEqual(1.05 * limit + 100 + logs.length);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });

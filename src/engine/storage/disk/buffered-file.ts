@@ -255,7 +255,7 @@ export class BufferedFile implements DiskFile {
     const bytes = Math.min(upTo - this.#writtenTo(), this.unwrittenBytes);
     if (bytes <= 0) return;
     this.unwrittenBytes -= bytes;
-    for (let left = bytes; left > 0; ) {
+    for (let left = bytes; left > 0;) {
       const first = this.#unwritten[0]!;
       const length = Math.min(left, first.to - first.from);
       first.from += length;

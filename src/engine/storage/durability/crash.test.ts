@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type CrashMode, type PlatformFile, type SeededRandom, SimulatedDisk } from '#platform';
 import { defaultLogConfig, type LogDirectory, type PartitionLog } from '../index.ts';
@@ -231,7 +231,7 @@ async function play(steps: readonly Step[], seed: number): Promise<void> {
 
 describe('after a crash at any time, a log contains all flushed records and no gap (S1, S2)', () => {
   test('no flushed record is lost after random operations and crashes', async () => {
-    await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 40 }), fc.nat(), play), { numRuns: 500 });
+    await fc.assert(fc.property(fc.array(step, { maxLength: 40 }), fc.nat(), play), { numRuns: 500 });
   });
 
   test('recovery treats a batch whose last bytes are missing as a lost write, even if the next batch is incomplete too', async () => {
@@ -241,7 +241,7 @@ describe('after a crash at any time, a log contains all flushed records and no g
   });
 
   test('the crash test detects that flushed records are lost if the disk ignores fsyncs', async () => {
-    const propertyWithoutFsync = fc.asyncProperty(fc.array(step, { maxLength: 40 }), fc.nat(), async (steps, seed) => {
+    const propertyWithoutFsync = fc.property(fc.array(step, { maxLength: 40 }), fc.nat(), async (steps, seed) => {
       const run = new LogRun(seed);
       run.world.disk = new DiskWithoutFsync({ random: run.world.random });
       await run.start();
@@ -249,30 +249,27 @@ describe('after a crash at any time, a log contains all flushed records and no g
       await run.crash('strict');
     });
 
-    const { failed } = await fc.check(propertyWithoutFsync, { numRuns: 300, endOnFailure: true });
-
-    expect(failed).toBe(true);
+    await expect(fc.assert(propertyWithoutFsync, { numRuns: 300, endOnFailure: true })).rejects.toThrow('Property failed');
   });
 
-  test.each([
-    'strict',
-    'ordered',
-    'hostile',
-  ] as const)('a %s power failure after any disk operation loses no flushed record', async (mode) => {
-    const fullRun = new LogRun(1);
-    const counter = new CrashingDisk(fullRun.world.random, Number.POSITIVE_INFINITY);
-    fullRun.world.disk = counter;
-    await runFixedSteps(fullRun);
-    expect(counter.operations).toBeGreaterThan(100);
+  test.each(['strict', 'ordered', 'hostile'] as const)(
+    'a %s power failure after any disk operation loses no flushed record',
+    async (mode) => {
+      const fullRun = new LogRun(1);
+      const counter = new CrashingDisk(fullRun.world.random, Number.POSITIVE_INFINITY);
+      fullRun.world.disk = counter;
+      await runFixedSteps(fullRun);
+      expect(counter.operations).toBeGreaterThan(100);
 
-    for (let point = 1; point <= counter.operations; point++) {
-      const run = new LogRun(point);
-      const disk = new CrashingDisk(run.world.random, point);
-      run.world.disk = disk;
-      await runFixedSteps(run).catch((error) => {
-        if (!disk.stopped) throw error;
-      });
-      await run.crash(mode);
-    }
-  });
+      for (let point = 1; point <= counter.operations; point++) {
+        const run = new LogRun(point);
+        const disk = new CrashingDisk(run.world.random, point);
+        run.world.disk = disk;
+        await runFixedSteps(run).catch((error) => {
+          if (!disk.stopped) throw error;
+        });
+        await run.crash(mode);
+      }
+    },
+  );
 });

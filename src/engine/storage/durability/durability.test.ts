@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Durability, type DurabilityOptions } from './durability.ts';
 
@@ -15,13 +15,12 @@ test.each([
   { bytes: large, busyLogs: 16, expected: false, because: 'it is large' },
   { bytes: large, busyLogs: 100, expected: true, because: 'too many logs would need their own fsync' },
   { bytes: 9000, busyLogs: 10_000, expected: false, because: 'it is very large' },
-])('an append of $bytes bytes with $busyLogs busy logs gets belongsInJournal = $expected, because $because', ({
-  bytes,
-  busyLogs,
-  expected,
-}) => {
-  expect(durabilityOf().belongsInJournal(bytes, busyLogs)).toBe(expected);
-});
+])(
+  'an append of $bytes bytes with $busyLogs busy logs gets belongsInJournal = $expected, because $because',
+  ({ bytes, busyLogs, expected }) => {
+    expect(durabilityOf().belongsInJournal(bytes, busyLogs)).toBe(expected);
+  },
+);
 
 test('the journal accepts larger appends of a new log until its first sync', () => {
   const durability = durabilityOf({ syncedOffset: 0n, logEndOffset: 0n });
@@ -46,9 +45,9 @@ test('with isStrict, records count as durable only when the recovery point is sa
   expect(durability.flushedOffset).toBe(2n);
 });
 
-test('for any order of events, flushed records are recoverable, and the requested disk operations flush all other records', () => {
+test('for any order of events, flushed records are recoverable, and the requested disk operations flush all other records', async () => {
   const event = fc.constantFrom('small', 'small', 'large', 'start commit', 'commit', 'refuse', 'start sync', 'sync', 'truncate');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 60, size: 'max' }), (events) => {
       const durability = durabilityOf();
       /** The index is the offset. */

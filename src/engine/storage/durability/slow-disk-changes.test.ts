@@ -196,7 +196,7 @@ class ChangesRun {
 
 async function readAll(log: PartitionLog): Promise<Map<number, string>> {
   const found = new Map<number, string>();
-  for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
+  for (let offset = log.logStartOffset; offset < log.logEndOffset;) {
     const batches = [...batchesIn(await readBatches(log, offset, 5000, log.logEndOffset))];
     if (batches.length === 0) break;
     for (const batch of batches) for (const record of batch.records()) found.set(Number(record.offset), String(record.value));

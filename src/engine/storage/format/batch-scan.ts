@@ -167,7 +167,7 @@ function describeOffsetTooHigh(batch: RecordBatch, lastOffset: bigint): string {
  */
 export function findValidBatchAfter(file: Pick<DiskFile, 'readNow'>, from: number, to: number, minimumOffset: bigint): number | undefined {
   const maximumOffset = minimumOffset + 0x7fffffffn;
-  for (let windowAt = from; windowAt + recordBatchHeaderSize <= to; ) {
+  for (let windowAt = from; windowAt + recordBatchHeaderSize <= to;) {
     const window = file.readNow(windowAt, Math.min(readBufferBytes, to - windowAt));
     const last = window.length - recordBatchHeaderSize;
     for (let at = window.indexOf(2, magicBytePosition) - magicBytePosition; at >= 0 && at <= last; at = nextBatchCandidate(window, at)) {

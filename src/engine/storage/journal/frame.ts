@@ -170,7 +170,7 @@ function checksumOf(frame: Buffer): number | undefined {
   const end = frame.readUInt32BE(lengthAt);
   const covered = new ChecksummedBytes();
   covered.add(frame, lengthAt, frameHeaderBytes);
-  for (let at = frameHeaderBytes; at < end; ) {
+  for (let at = frameHeaderBytes; at < end;) {
     let batchAt = at + entryHeaderBytes;
     if (batchAt > end) return undefined;
     covered.add(frame, at, batchAt);
@@ -212,7 +212,7 @@ class ChecksummedBytes {
 /** Lists the entries of an intact frame, in the order in which they were added. */
 export function* entriesOf(frame: Buffer): Generator<JournalEntry> {
   const end = frame.readUInt32BE(lengthAt);
-  for (let at = frameHeaderBytes; at < end; ) {
+  for (let at = frameHeaderBytes; at < end;) {
     const recordsAt = at + entryHeaderBytes;
     const next = recordsAt + frame.readInt32BE(at + recordsLengthAt);
     const topicId = frame.toString('base64url', at, at + partitionAt);

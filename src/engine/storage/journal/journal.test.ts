@@ -72,31 +72,31 @@ test('records in the journal count as flushed as soon as earlier records that by
   expect(log.flushedOffset).toBe(3n);
 });
 
-test.each([
-  false,
-  true,
-])('records that arrive during a journal commit share the next commit, and fail if the running commit fails (failure: %s)', async (firstFails) => {
-  const world = startWorld();
-  const syncs: (() => void)[] = [];
-  delaySyncs(world, 'journal', () => new Promise((resolve) => syncs.push(resolve)));
-  const { log } = await journaledLog(world);
-  const flushes: Promise<void>[] = [];
-  for (const text of ['b', 'c', 'd']) {
-    flushes.push(produce(log, text));
+test.each([false, true])(
+  'records that arrive during a journal commit share the next commit, and fail if the running commit fails (failure: %s)',
+  async (firstFails) => {
+    const world = startWorld();
+    const syncs: (() => void)[] = [];
+    delaySyncs(world, 'journal', () => new Promise((resolve) => syncs.push(resolve)));
+    const { log } = await journaledLog(world);
+    const flushes: Promise<void>[] = [];
+    for (const text of ['b', 'c', 'd']) {
+      flushes.push(produce(log, text));
+      await waitForDisk();
+    }
+    const outcomes = Promise.allSettled(flushes);
+    expect(syncs.length).toBe(1);
+
+    if (firstFails) world.disk.failNext('sync', 'EIO', { path: 'journal' });
+    syncs[0]!();
     await waitForDisk();
-  }
-  const outcomes = Promise.allSettled(flushes);
-  expect(syncs.length).toBe(1);
+    expect(log.flushedOffset).toBe(firstFails ? 1n : 2n);
+    syncs[1]?.();
 
-  if (firstFails) world.disk.failNext('sync', 'EIO', { path: 'journal' });
-  syncs[0]!();
-  await waitForDisk();
-  expect(log.flushedOffset).toBe(firstFails ? 1n : 2n);
-  syncs[1]?.();
-
-  expect((await outcomes).map(({ status }) => status)).toEqual(Array(3).fill(firstFails ? 'rejected' : 'fulfilled'));
-  expect(syncs.length).toBe(firstFails ? 1 : 2);
-});
+    expect((await outcomes).map(({ status }) => status)).toEqual(Array(3).fill(firstFails ? 'rejected' : 'fulfilled'));
+    expect(syncs.length).toBe(firstFails ? 1 : 2);
+  },
+);
 
 test('if the journal fails to write a truncation entry, it writes the entry again before any records added meanwhile', async () => {
   const { disk, clock } = startWorld();
@@ -127,22 +127,23 @@ test('if the journal fails to write a truncation entry, it writes the entry agai
   expect(entries).toEqual(['orders', '0 to 1', '1 to 0', 'orders', '0 to 1']);
 });
 
-test.each([
-  'the journal',
-  'a log file',
-])('producers get an error immediately when the directory goes offline while an fsync of %s hangs', async (file) => {
-  const world = startWorld();
-  delaySyncs(world, file === 'the journal' ? 'journal' : 'orders-0/00000000000000000000.log', () => new Promise(() => {}));
-  const { directory, log } = file === 'the journal' ? await journaledLog(world) : await createLog(world, {}, { maxJournalAppendBytes: 0 });
-  const other = await directory.createPartition('orders', 1, topicId);
-  const produced = produce(log, 'b');
-  await waitForDisk();
+test.each(['the journal', 'a log file'])(
+  'producers get an error immediately when the directory goes offline while an fsync of %s hangs',
+  async (file) => {
+    const world = startWorld();
+    delaySyncs(world, file === 'the journal' ? 'journal' : 'orders-0/00000000000000000000.log', () => new Promise(() => {}));
+    const { directory, log } =
+      file === 'the journal' ? await journaledLog(world) : await createLog(world, {}, { maxJournalAppendBytes: 0 });
+    const other = await directory.createPartition('orders', 1, topicId);
+    const produced = produce(log, 'b');
+    await waitForDisk();
 
-  world.disk.failNext('sync', 'EIO', { path: 'orders-1' });
-  await expect(produceAndSync(other, 'first')).rejects.toThrow('EIO');
+    world.disk.failNext('sync', 'EIO', { path: 'orders-1' });
+    await expect(produceAndSync(other, 'first')).rejects.toThrow('EIO');
 
-  await expect(produced).rejects.toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR' });
-});
+    await expect(produced).rejects.toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR' });
+  },
+);
 
 test.each(['ENOSPC', 'EDQUOT'])('if there is no space for the journal (%s), the records are fsynced in the log files', async (code) => {
   const world = startWorld();
@@ -295,21 +296,21 @@ test.each([
   { partitions: 2, expectedBytes: 1024 * 1024 },
   { partitions: 128, expectedBytes: 2048 * 1024 },
   { partitions: 300, expectedBytes: 4096 * 1024 },
-])('with $partitions active partitions and a limit of 4 MiB, the journal switches files after $expectedBytes bytes', async ({
-  partitions,
-  expectedBytes,
-}) => {
-  const world = startWorld();
-  const directory = await openDirectory(world, { journalFileBytes: 4096 * 1024, maxJournalAppendBytes: 100 });
-  const logs = await Promise.all(Array.from({ length: partitions }, (_, index) => directory.createPartition('orders', index, topicId)));
-  // These records bypass the journal, so that each later frame takes one block.
-  await Promise.all(logs.map((log) => produce(log, 'x'.repeat(4000))));
+])(
+  'with $partitions active partitions and a limit of 4 MiB, the journal switches files after $expectedBytes bytes',
+  async ({ partitions, expectedBytes }) => {
+    const world = startWorld();
+    const directory = await openDirectory(world, { journalFileBytes: 4096 * 1024, maxJournalAppendBytes: 100 });
+    const logs = await Promise.all(Array.from({ length: partitions }, (_, index) => directory.createPartition('orders', index, topicId)));
+    // These records bypass the journal, so that each later frame takes one block.
+    await Promise.all(logs.map((log) => produce(log, 'x'.repeat(4000))));
 
-  let frames = 0;
-  while (world.disk.stat('/data/journal.1') === undefined) await produce(logs[frames++ % partitions]!, 'record');
+    let frames = 0;
+    while (world.disk.stat('/data/journal.1') === undefined) await produce(logs[frames++ % partitions]!, 'record');
 
-  expect((frames - 1) * blockBytes).toBe(expectedBytes);
-});
+    expect((frames - 1) * blockBytes).toBe(expectedBytes);
+  },
+);
 
 test('the active journal file can grow to its maximum size while the logs in the previous journal file are being fsynced', async () => {
   const world = startWorld();

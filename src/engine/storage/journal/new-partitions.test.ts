@@ -83,21 +83,21 @@ describe('the first records of new partitions (S1, S9)', () => {
     { first: 'hostile', second: 'hostile' },
     { first: 'kill', second: 'strict' },
     { first: 'kill', second: 'hostile' },
-  ] as const)('the first records survive a crash ($first), and a power failure ($second) at any step of recovery', async ({
-    first,
-    second,
-  }) => {
-    await sweepDiskSteps(second === 'hostile' ? 3 : 1, async (runPartly, seed) => {
-      const world = startWorld(seed);
-      await produceFirstRecords(world, 2);
-      if (seed % 2 === 0) await world.clock.advance(maxWriteDelayMs);
-      world.disk = first === 'kill' ? world.disk.restart() : world.disk.crash(first);
-      await runPartly(world.disk, openDirectory({ ...world }));
-      world.disk = world.disk.crash(second);
+  ] as const)(
+    'the first records survive a crash ($first), and a power failure ($second) at any step of recovery',
+    async ({ first, second }) => {
+      await sweepDiskSteps(second === 'hostile' ? 3 : 1, async (runPartly, seed) => {
+        const world = startWorld(seed);
+        await produceFirstRecords(world, 2);
+        if (seed % 2 === 0) await world.clock.advance(maxWriteDelayMs);
+        world.disk = first === 'kill' ? world.disk.restart() : world.disk.crash(first);
+        await runPartly(world.disk, openDirectory({ ...world }));
+        world.disk = world.disk.crash(second);
 
-      await expectFirstRecords(world, 2);
-    });
-  });
+        await expectFirstRecords(world, 2);
+      });
+    },
+  );
 
   test('the journal is kept if the disk has no space to create a lost directory again', async () => {
     const world = startWorld();
@@ -143,30 +143,30 @@ describe.each(['kill', 'strict', 'hostile'] as const)('a partition whose creatio
     { isSynced: false, newTopicId: topicId },
     { isSynced: true, newTopicId: otherTopicId },
     { isSynced: true, newTopicId: topicId },
-  ])('a deleted partition never comes back, even if it is created again (synced: $isSynced, id: $newTopicId)', async ({
-    isSynced,
-    newTopicId,
-  }) => {
-    await sweepDiskSteps(crash === 'hostile' ? 5 : 1, async (runPartly, seed) => {
-      const world = { ...startWorld(seed), maxJournalAppendBytes: 1000 };
-      const { directory, log } = await createLog(world);
-      await produce(log, 'old');
-      if (isSynced) await log.syncFiles();
-      await directory.checkpoint();
-      let allowed = [`${topicId},0:old`, 'none'];
-      const replace = async () => {
-        await directory.deletePartition('orders', 0);
-        allowed = ['none', newTopicId, `${newTopicId},0:new`];
-        await produce(await directory.createPartition('orders', 0, newTopicId), 'new');
-        allowed = [`${newTopicId},0:new`];
-      };
+  ])(
+    'a deleted partition never comes back, even if it is created again (synced: $isSynced, id: $newTopicId)',
+    async ({ isSynced, newTopicId }) => {
+      await sweepDiskSteps(crash === 'hostile' ? 5 : 1, async (runPartly, seed) => {
+        const world = { ...startWorld(seed), maxJournalAppendBytes: 1000 };
+        const { directory, log } = await createLog(world);
+        await produce(log, 'old');
+        if (isSynced) await log.syncFiles();
+        await directory.checkpoint();
+        let allowed = [`${topicId},0:old`, 'none'];
+        const replace = async () => {
+          await directory.deletePartition('orders', 0);
+          allowed = ['none', newTopicId, `${newTopicId},0:new`];
+          await produce(await directory.createPartition('orders', 0, newTopicId), 'new');
+          allowed = [`${newTopicId},0:new`];
+        };
 
-      await runPartly(world.disk, replace());
+        await runPartly(world.disk, replace());
 
-      const expected = allowed;
-      expect(expected).toContain(await recoverAfterCrash(world));
-    });
-  });
+        const expected = allowed;
+        expect(expected).toContain(await recoverAfterCrash(world));
+      });
+    },
+  );
 
   test.each(['deleted', 'renamed to -stray'])('a partition that was %s stays away without any later journal commit', async (how) => {
     const world = startWorld();

@@ -7,7 +7,7 @@ import type { LogConfig } from '../format/log-config.ts';
 /** Splits a buffer into its record batches. @throws KafkaError CORRUPT_MESSAGE if any part of the buffer is not a complete batch */
 export function splitBatches(records: Buffer): RecordBatch[] {
   const batches: RecordBatch[] = [];
-  for (let at = 0; at < records.length; ) {
+  for (let at = 0; at < records.length;) {
     const fault = describeInvalidHeader(records, at, records.length - at);
     if (fault) throw new KafkaError('CORRUPT_MESSAGE', `The record batch at byte ${at} is invalid: ${fault}`);
     batches.push(new RecordBatch(records, at));
@@ -28,7 +28,7 @@ export function splitFetchedBatches(
 ): RecordBatch[] {
   const batches: RecordBatch[] = [];
   let { logEndOffset: expected, lastEpoch } = log;
-  for (let at = 0; records.length - at >= recordBatchHeaderSize; ) {
+  for (let at = 0; records.length - at >= recordBatchHeaderSize;) {
     const size = batchSizeAt(records, at);
     if (size > records.length - at) break;
     const batch = new RecordBatch(records, at);

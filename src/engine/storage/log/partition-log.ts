@@ -743,7 +743,7 @@ export class PartitionLog implements ReplicaLog {
   #writeAll(records: Buffer, batches: readonly RecordBatch[]): void {
     const { tail } = this.#parts;
     const now = this.#host.clock.now();
-    for (let next = 0; next < batches.length; ) {
+    for (let next = 0; next < batches.length;) {
       const first = next;
       const { position: start, baseOffset } = batches[first]!;
       let bytes = 0;

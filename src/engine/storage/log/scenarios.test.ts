@@ -51,43 +51,43 @@ describe('all three replicas lose power at the same time (all-power-cut-lazy-fsy
     );
   }
 
-  test.each<CrashMode>([
-    'strict',
-    'hostile',
-  ])('with flush=fsync no acknowledged record is lost if all replicas lose power (crash mode %s of the simulated disk)', async (mode) => {
-    for (let seed = 0; seed < 20; seed++) {
-      for (const { world, warnings } of await replicas('fsync', seed, 12)) {
-        world.disk = world.disk.crash(mode);
-        const { log } = await reopenLog(world);
+  test.each<CrashMode>(['strict', 'hostile'])(
+    'with flush=fsync no acknowledged record is lost if all replicas lose power (crash mode %s of the simulated disk)',
+    async (mode) => {
+      for (let seed = 0; seed < 20; seed++) {
+        for (const { world, warnings } of await replicas('fsync', seed, 12)) {
+          world.disk = world.disk.crash(mode);
+          const { log } = await reopenLog(world);
 
-        expect(log.logEndOffset).toBeGreaterThanOrEqual(12n);
-        expect(log.highWatermark).toBe(12n);
-        expect(warnings.filter((line) => line.includes('lost'))).toEqual([]);
+          expect(log.logEndOffset).toBeGreaterThanOrEqual(12n);
+          expect(log.highWatermark).toBe(12n);
+          expect(warnings.filter((line) => line.includes('lost'))).toEqual([]);
+        }
       }
-    }
-  });
+    },
+  );
 
-  test.each<CrashMode>([
-    'strict',
-    'hostile',
-  ])('with flush=os only the latest records are lost if all replicas lose power (crash mode %s), and the broker logs a warning', async (mode) => {
-    let losses = 0;
-    for (let seed = 0; seed < 20; seed++) {
-      for (const { world, warnings } of await replicas('os', seed, 12)) {
-        world.disk = world.disk.crash(mode);
-        const { directory, log } = await reopenLog(world);
+  test.each<CrashMode>(['strict', 'hostile'])(
+    'with flush=os only the latest records are lost if all replicas lose power (crash mode %s), and the broker logs a warning',
+    async (mode) => {
+      let losses = 0;
+      for (let seed = 0; seed < 20; seed++) {
+        for (const { world, warnings } of await replicas('os', seed, 12)) {
+          world.disk = world.disk.crash(mode);
+          const { directory, log } = await reopenLog(world);
 
-        const content = await contentOf(log);
-        expect(content).toEqual(Array.from({ length: content.length }, (_, i) => `${i}:record ${i}`));
-        expect(directory.lastCleanShutdown).toBeUndefined();
-        expect(log.highWatermark <= log.logEndOffset).toBe(true);
-        const hasLoss = content.length < 12;
-        if (hasLoss) losses++;
-        expect(warnings.some((line) => line.includes('committed records were lost'))).toBe(hasLoss);
+          const content = await contentOf(log);
+          expect(content).toEqual(Array.from({ length: content.length }, (_, i) => `${i}:record ${i}`));
+          expect(directory.lastCleanShutdown).toBeUndefined();
+          expect(log.highWatermark <= log.logEndOffset).toBe(true);
+          const hasLoss = content.length < 12;
+          if (hasLoss) losses++;
+          expect(warnings.some((line) => line.includes('committed records were lost'))).toBe(hasLoss);
+        }
       }
-    }
-    expect(losses).toBeGreaterThan(5);
-  });
+      expect(losses).toBeGreaterThan(5);
+    },
+  );
 });
 
 test('after a failed fsync, no fsync is retried and no record is acknowledged (fsync-eio-then-ok, KAFKA-10778)', async () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type CrashMode, SeededRandom, SimulatedDisk } from '#platform';
 import { buildEmptyBatch, buildEndTransactionMarker } from '#protocol';
@@ -609,7 +609,7 @@ test("after random fetches, truncations and power failures, the follower's log c
     for (const nextStep of steps) await follower.play(nextStep);
     await follower.crash('hostile');
   };
-  await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 40 }), fc.nat(), play), { numRuns: 300 });
+  await fc.assert(fc.property(fc.array(step, { maxLength: 40 }), fc.nat(), play), { numRuns: 300 });
 });
 
 test('retention keeps a truncated segment until the truncation is durable, so a crash in between leaves a valid log', async () => {

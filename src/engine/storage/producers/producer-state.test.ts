@@ -52,23 +52,22 @@ describe('producer states of idempotent producers', () => {
     expect(log.logEndOffset).toBe(22n);
   });
 
-  test.each([
-    'no',
-    'clean',
-    'crash',
-  ] as const)('the last five batches of the previous leader stay duplicates, after %s restart (I3)', async (restart) => {
-    const world = startWorld();
-    const { directory, log: written } = await createLog(world, { segmentBytes: 1000 });
-    for (let sequence = 0; sequence < 60; sequence++) send(written, { sequence, leaderEpoch: Math.floor(sequence / 20) });
-    await written.syncFiles();
+  test.each(['no', 'clean', 'crash'] as const)(
+    'the last five batches of the previous leader stay duplicates, after %s restart (I3)',
+    async (restart) => {
+      const world = startWorld();
+      const { directory, log: written } = await createLog(world, { segmentBytes: 1000 });
+      for (let sequence = 0; sequence < 60; sequence++) send(written, { sequence, leaderEpoch: Math.floor(sequence / 20) });
+      await written.syncFiles();
 
-    const log = restart === 'no' ? written : await reopenLog(world, restart, () => directory.close());
+      const log = restart === 'no' ? written : await reopenLog(world, restart, () => directory.close());
 
-    for (const sequence of [35, 36, 37, 38, 39, 55, 56, 57, 58, 59])
-      expect(send(log, { sequence, leaderEpoch: 2 })).toMatchObject({ firstOffset: BigInt(sequence), duplicate: true });
-    for (const sent of [{ sequence: 19 }, { sequence: 34 }, { sequence: 40 }, { sequence: 35, records: 2 }])
-      expect(() => send(log, { ...sent, leaderEpoch: 2 })).toThrow('expected 60');
-  });
+      for (const sequence of [35, 36, 37, 38, 39, 55, 56, 57, 58, 59])
+        expect(send(log, { sequence, leaderEpoch: 2 })).toMatchObject({ firstOffset: BigInt(sequence), duplicate: true });
+      for (const sent of [{ sequence: 19 }, { sequence: 34 }, { sequence: 40 }, { sequence: 35, records: 2 }])
+        expect(() => send(log, { ...sent, leaderEpoch: 2 })).toThrow('expected 60');
+    },
+  );
 
   test('after sequence numbers wrap around, a new batch is not mistaken for a duplicate of a batch from an earlier leader (I1)', () => {
     const producers = new ProducerStates();
@@ -149,25 +148,24 @@ describe('producer states of idempotent producers', () => {
 });
 
 describe('producer states of transactional producers', () => {
-  test.each([
-    'no',
-    'clean',
-    'crash',
-  ] as const)('only a batch of the open transaction is a duplicate, after %s restart (I3)', async (restart) => {
-    const world = startWorld();
-    const { directory, log: written } = await createLog(world);
-    send(written, { sequence: 0, isTransactional: true });
-    endTransaction(written, 'COMMIT');
-    send(written, { sequence: 1, isTransactional: true });
-    endTransaction(written, 'ABORT');
-    send(written, { sequence: 2, isTransactional: true });
-    await written.syncFiles();
+  test.each(['no', 'clean', 'crash'] as const)(
+    'only a batch of the open transaction is a duplicate, after %s restart (I3)',
+    async (restart) => {
+      const world = startWorld();
+      const { directory, log: written } = await createLog(world);
+      send(written, { sequence: 0, isTransactional: true });
+      endTransaction(written, 'COMMIT');
+      send(written, { sequence: 1, isTransactional: true });
+      endTransaction(written, 'ABORT');
+      send(written, { sequence: 2, isTransactional: true });
+      await written.syncFiles();
 
-    const log = restart === 'no' ? written : await reopenLog(world, restart, () => directory.close());
+      const log = restart === 'no' ? written : await reopenLog(world, restart, () => directory.close());
 
-    for (const sequence of [0, 1]) expect(() => send(log, { sequence, isTransactional: true })).toThrow('in an earlier transaction');
-    expect(send(log, { sequence: 2, isTransactional: true })).toMatchObject({ firstOffset: 4n, duplicate: true });
-  });
+      for (const sequence of [0, 1]) expect(() => send(log, { sequence, isTransactional: true })).toThrow('in an earlier transaction');
+      expect(send(log, { sequence: 2, isTransactional: true })).toMatchObject({ firstOffset: 4n, duplicate: true });
+    },
+  );
 
   test.each(['clean', 'crash'] as const)('open and aborted transactions are restored after a %s shutdown', async (how) => {
     const world = startWorld();

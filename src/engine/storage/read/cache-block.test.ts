@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RecordBatch } from '#protocol';
 import { batchOf } from '../testing.ts';
@@ -12,9 +12,9 @@ const batchShape = fc.record({
 const place = fc.record({ index: fc.nat(), delta: fc.integer({ min: -2, max: 3 }) });
 const read = fc.record({ from: place, upTo: place, limit: place, atLeastOne: fc.boolean() });
 
-test('a full block returns the same batches as a list, also after offset gaps, a removal of its start and a truncation', () => {
+test('a full block returns the same batches as a list, also after offset gaps, a removal of its start and a truncation', async () => {
   const shapes = fc.array(batchShape, { minLength: 1, maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(shapes, fc.nat(), fc.option(place), fc.array(read, { minLength: 1 }), (shapes, removed, truncation, reads) => {
       const sources = shapes.map(({ texts }) => batchOf(texts));
       const block = new CacheBlock(CacheBlock.sizeFor(Buffer.concat(sources).length, sources.length));

@@ -102,28 +102,28 @@ test('verified batches are verified again after the page cache has reloaded them
   expect(log.segments.damagedRanges).toHaveLength(1);
 });
 
-test.each([
-  true,
-  false,
-])('batches that leave the page cache during a send are read from disk and verified (corrupt on disk: %s)', async (isCorrupt) => {
-  const { world, log } = await createRandomLog(1);
-  const path = '/data/orders-0/00000000000000000000.log';
-  const batches = (await readFileRange(log, 0n, maxBytes, log.logEndOffset))!;
-  batches.open();
-  const expected = batches.readNow(0, batches.length);
-  const [start, length] = [50_001, 60_000];
-  expect(batches.isInPageCache(start, length)).toBe(true);
+test.each([true, false])(
+  'batches that leave the page cache during a send are read from disk and verified (corrupt on disk: %s)',
+  async (isCorrupt) => {
+    const { world, log } = await createRandomLog(1);
+    const path = '/data/orders-0/00000000000000000000.log';
+    const batches = (await readFileRange(log, 0n, maxBytes, log.logEndOffset))!;
+    batches.open();
+    const expected = batches.readNow(0, batches.length);
+    const [start, length] = [50_001, 60_000];
+    expect(batches.isInPageCache(start, length)).toBe(true);
 
-  world.disk.flipBit(path, 70_000);
-  if (!isCorrupt) world.disk.flipBit(path, 70_000);
+    world.disk.flipBit(path, 70_000);
+    if (!isCorrupt) world.disk.flipBit(path, 70_000);
 
-  expect(batches.isInPageCache(start, length)).toBe(false);
-  const read = batches.read(start, length);
-  if (isCorrupt) await expect(read).rejects.toThrow('is corrupt');
-  else expect((await read).equals(expected.subarray(start, start + length))).toBe(true);
-  expect(batches.isInPageCache(start, length)).toBe(!isCorrupt);
-  batches.close();
-});
+    expect(batches.isInPageCache(start, length)).toBe(false);
+    const read = batches.read(start, length);
+    if (isCorrupt) await expect(read).rejects.toThrow('is corrupt');
+    else expect((await read).equals(expected.subarray(start, start + length))).toBe(true);
+    expect(batches.isInPageCache(start, length)).toBe(!isCorrupt);
+    batches.close();
+  },
+);
 
 test('after a detected eviction from the page cache, batches are verified again, even if another program reloads them', async () => {
   const { world, directory, log } = await createRandomLog(1);

@@ -138,7 +138,7 @@ function findBatch(
   file: { readNow(position: number, length: number): Buffer },
   { from, to, fetchOffset }: { from: number; to: number; fetchOffset: bigint },
 ): number | undefined {
-  for (let position = from; position < to; ) {
+  for (let position = from; position < to;) {
     const bytes = file.readNow(position, Math.min(searchedBytes, to - position));
     let at = 0;
     for (; bytes.length - at >= recordBatchHeaderSize; at += batchSizeAt(bytes, at)) {

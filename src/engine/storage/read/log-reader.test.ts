@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { buildRecordBatch } from '#protocol';
 import { createLog, startWorld } from '../testing.ts';
@@ -7,7 +7,7 @@ const timestamps = fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1, max
 const batches = fc.array(fc.record({ timestamps, endsSegment: fc.boolean() }), { minLength: 1, maxLength: 6 });
 
 test('after DeleteRecords, each search by timestamp finds the first match among the remaining records', async () => {
-  const property = fc.asyncProperty(batches, fc.nat(), fc.integer({ min: 0, max: 31 }), async (written, deleted, wanted) => {
+  const property = fc.property(batches, fc.nat(), fc.integer({ min: 0, max: 31 }), async (written, deleted, wanted) => {
     const { log } = await createLog(startWorld());
     for (const { timestamps, endsSegment } of written) {
       const records = timestamps.map((timestamp) => ({ value: Buffer.from('x'), timestamp }));

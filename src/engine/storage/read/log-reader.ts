@@ -152,7 +152,7 @@ export class LogReader implements FileBatchesOwner {
    * @throws StaleViewError; DamagedRangeError; CorruptLogError, which does not mark the log as corrupt; KafkaError if too many files are open
    */
   async *walk(view: SegmentView, segment: ReadableSegment, offset: bigint, bufferBytes: number): AsyncGenerator<SegmentRead> {
-    for (let fetchOffset = offset; ; ) {
+    for (let fetchOffset = offset; ;) {
       const wanted = { fetchOffset, maxBytes: bufferBytes, upTo: maxOffset, atLeastOne: true };
       const read = await view.wait(() => this.#readSegment(view, segment, wanted));
       if (read === undefined) return;
@@ -293,7 +293,7 @@ export class LogReader implements FileBatchesOwner {
   /** Like {@link #readIntact}, but if the read finds corruption, determines the damaged range and then reads again. */
   async #readSegment(view: SegmentView, segment: ReadableSegment, wanted: FileRead): Promise<SegmentRead | undefined> {
     const { damageScan, clock } = this.#options;
-    for (let searched: unknown; ; ) {
+    for (let searched: unknown; ;) {
       try {
         return await this.#readIntact(view, segment, wanted);
       } catch (error) {
@@ -325,7 +325,7 @@ export class LogReader implements FileBatchesOwner {
     while (position < size) {
       const skippedBytes = Math.min(Math.max((entry.nextPosition ?? size) - position, 0), Math.max(maxBytes, minSkippedBytes));
       let bytes = await readExactly(view, segment, position, Math.min(skippedBytes + wantedBytes, size - position));
-      for (; position < size && (bytes.length >= recordBatchHeaderSize || bytes.length === size - position); ) {
+      for (; position < size && (bytes.length >= recordBatchHeaderSize || bytes.length === size - position);) {
         const batch = new RecordBatch(bytes);
         const fault =
           describeInvalidHeader(bytes, 0, size - position) ??

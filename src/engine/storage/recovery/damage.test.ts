@@ -40,21 +40,22 @@ describe('recovery reports damage, and removes only an incomplete last write aft
     { bit: 'the magic', at: 16 },
     { bit: 'the checksum', at: 18 },
     { bit: 'a record', at: 90 },
-  ])('recovery reports a damaged range if a bit in $bit of a batch has flipped and valid batches follow, and changes no files', async ({
-    at,
-  }) => {
-    const world = await logOfKilledProcess();
-    world.disk.flipBit(file, filePositionOfBatch(world, 3) + at);
-    const before = world.disk.readFile(file);
+  ])(
+    'recovery reports a damaged range if a bit in $bit of a batch has flipped and valid batches follow, and changes no files',
+    async ({ at }) => {
+      const world = await logOfKilledProcess();
+      world.disk.flipBit(file, filePositionOfBatch(world, 3) + at);
+      const before = world.disk.readFile(file);
 
-    const directory = await openDirectory(world);
+      const directory = await openDirectory(world);
 
-    const expected = [{ startOffset: 3n, endOffset: 4n, fault: expect.stringContaining(`${file} is corrupt at offset 3`) }];
-    expect(damageOf(directory)).toMatchObject(expected);
-    expect(world.disk.readFile(file)).toEqual(before);
-    await directory.close();
-    expect(damageOf(await openDirectory(world))).toMatchObject(expected);
-  });
+      const expected = [{ startOffset: 3n, endOffset: 4n, fault: expect.stringContaining(`${file} is corrupt at offset 3`) }];
+      expect(damageOf(directory)).toMatchObject(expected);
+      expect(world.disk.readFile(file)).toEqual(before);
+      await directory.close();
+      expect(damageOf(await openDirectory(world))).toMatchObject(expected);
+    },
+  );
 
   test('recovery reports a damaged range if the last batch is corrupt and below the recovery point', async () => {
     const world = await logOfKilledProcess({ checkpoint: true });
@@ -124,34 +125,31 @@ describe('recovery reports damage, and removes only an incomplete last write aft
     expect(damageOf(directory)[0]?.fault).toContain('base offset 1, expected 4');
   });
 
-  test.each([
-    '.index',
-    '.timeindex',
-    '.snapshot',
-    'leader-epoch-checkpoint',
-    'recovery-point-offset-checkpoint',
-  ])('recovery detects and ignores a corrupt %s file (S8)', async (name) => {
-    const world = startWorld();
-    const { directory, log } = await createLog(world, { segmentBytes: 600, indexIntervalBytes: 50 });
-    for (let i = 0; i < 20; i++)
-      log.append(batchOf([`record ${i}`], { producerId: 5n, producerEpoch: 0, baseSequence: i }), {
-        leaderEpoch: i >> 3,
-        origin: 'client',
-      });
-    const content = await contentOf(log);
-    await directory.close();
-    for (const parent of ['/data', '/data/orders-0']) {
-      for (const fileName of world.disk.list(parent))
-        if (fileName.endsWith(name)) await world.disk.replace(`${parent}/${fileName}`, Buffer.from('\u0007garbage of some length'));
-    }
+  test.each(['.index', '.timeindex', '.snapshot', 'leader-epoch-checkpoint', 'recovery-point-offset-checkpoint'])(
+    'recovery detects and ignores a corrupt %s file (S8)',
+    async (name) => {
+      const world = startWorld();
+      const { directory, log } = await createLog(world, { segmentBytes: 600, indexIntervalBytes: 50 });
+      for (let i = 0; i < 20; i++)
+        log.append(batchOf([`record ${i}`], { producerId: 5n, producerEpoch: 0, baseSequence: i }), {
+          leaderEpoch: i >> 3,
+          origin: 'client',
+        });
+      const content = await contentOf(log);
+      await directory.close();
+      for (const parent of ['/data', '/data/orders-0']) {
+        for (const fileName of world.disk.list(parent))
+          if (fileName.endsWith(name)) await world.disk.replace(`${parent}/${fileName}`, Buffer.from('\u0007garbage of some length'));
+      }
 
-    const restarted = (await openDirectory(world)).partition('orders', 0)!;
+      const restarted = (await openDirectory(world)).partition('orders', 0)!;
 
-    expect(await contentOf(restarted)).toEqual(content);
-    expect(restarted.epochs.entries).toEqual([0, 1, 2].map((epoch) => ({ epoch, startOffset: BigInt(epoch * 8) })));
-    expect(restarted.producers.all[0]?.batches.map((batch) => batch.lastSequence)).toEqual([7, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
-    expect((await restarted.reader.offsetOfMaxTimestamp())?.offset).toBe(0n);
-  });
+      expect(await contentOf(restarted)).toEqual(content);
+      expect(restarted.epochs.entries).toEqual([0, 1, 2].map((epoch) => ({ epoch, startOffset: BigInt(epoch * 8) })));
+      expect(restarted.producers.all[0]?.batches.map((batch) => batch.lastSequence)).toEqual([7, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
+      expect((await restarted.reader.offsetOfMaxTimestamp())?.offset).toBe(0n);
+    },
+  );
 });
 
 describe('failed disk operations', () => {
@@ -185,24 +183,24 @@ describe('failed disk operations', () => {
     expect(log.logEndOffset).toBe(0n);
   });
 
-  test.each([
-    'EMFILE',
-    'ENFILE',
-  ])('if too many files are open (%s), an append that needs a new file fails, and succeeds later', async (code) => {
-    const world = startWorld();
-    const { directory, log } = await createLog(world, { segmentBytes: 150 });
-    log.append(batchOf(['a'.repeat(50)]), { leaderEpoch: 0, origin: 'client' });
-    world.disk.failNext('open', code);
+  test.each(['EMFILE', 'ENFILE'])(
+    'if too many files are open (%s), an append that needs a new file fails, and succeeds later',
+    async (code) => {
+      const world = startWorld();
+      const { directory, log } = await createLog(world, { segmentBytes: 150 });
+      log.append(batchOf(['a'.repeat(50)]), { leaderEpoch: 0, origin: 'client' });
+      world.disk.failNext('open', code);
 
-    expect(() => log.append(batchOf(['b']), { leaderEpoch: 0, origin: 'client' })).toThrow('too many open files');
+      expect(() => log.append(batchOf(['b']), { leaderEpoch: 0, origin: 'client' })).toThrow('too many open files');
 
-    expect(directory.state).toBe('online');
-    log.append(batchOf(['c']), { leaderEpoch: 0, origin: 'client' });
-    world.disk.failNext('open', code, { path: /index|snapshot/ });
-    await log.syncFiles();
-    await directory.close();
-    expect(await contentOf((await openDirectory(world)).partition('orders', 0)!)).toEqual([`0:${'a'.repeat(50)}`, '1:c']);
-  });
+      expect(directory.state).toBe('online');
+      log.append(batchOf(['c']), { leaderEpoch: 0, origin: 'client' });
+      world.disk.failNext('open', code, { path: /index|snapshot/ });
+      await log.syncFiles();
+      await directory.close();
+      expect(await contentOf((await openDirectory(world)).partition('orders', 0)!)).toEqual([`0:${'a'.repeat(50)}`, '1:c']);
+    },
+  );
 
   test('if too many files are open, the first append and flush of a log fail, and succeed later', async () => {
     for (let after = 0; after < 5; after++) {
@@ -224,20 +222,19 @@ describe('failed disk operations', () => {
     }
   });
 
-  test.each([
-    'orders-0/partition.metadata',
-    'orders-0',
-    '',
-  ])('if the first fsync of /data/%s fails with ENOSPC, the directory goes offline, because a repeated fsync could lose records', async (path) => {
-    const world = startWorld();
-    const { directory, log } = await createLog(world);
-    world.disk.failNext('sync', 'ENOSPC', { path: new RegExp(`^/data/?${path}$`) });
-    log.append(batchOf(['a']), { leaderEpoch: 0, origin: 'client' });
+  test.each(['orders-0/partition.metadata', 'orders-0', ''])(
+    'if the first fsync of /data/%s fails with ENOSPC, the directory goes offline, because a repeated fsync could lose records',
+    async (path) => {
+      const world = startWorld();
+      const { directory, log } = await createLog(world);
+      world.disk.failNext('sync', 'ENOSPC', { path: new RegExp(`^/data/?${path}$`) });
+      log.append(batchOf(['a']), { leaderEpoch: 0, origin: 'client' });
 
-    await expect(log.syncFiles()).rejects.toThrow('offline');
+      await expect(log.syncFiles()).rejects.toThrow('offline');
 
-    expect(directory.state).toBe('offline');
-  });
+      expect(directory.state).toBe('offline');
+    },
+  );
 
   test('on a full disk, fetches succeed and appends fail with a retriable error until there is free space (S6)', async () => {
     const world = startWorld();
@@ -313,51 +310,51 @@ describe('failed disk operations', () => {
     expect(await contentOf(restarted)).toEqual(['0:a', '1:b']);
   });
 
-  test.each([
-    'ENOSPC',
-    'EDQUOT',
-  ])('a flush and a clean shutdown report a full disk if appended records cannot be written to the log file (%s)', async (code) => {
-    const world = startWorld();
-    const { directory, log } = await createLog(world);
-    await produce(log, 'a');
-    await produce(log, 'b');
+  test.each(['ENOSPC', 'EDQUOT'])(
+    'a flush and a clean shutdown report a full disk if appended records cannot be written to the log file (%s)',
+    async (code) => {
+      const world = startWorld();
+      const { directory, log } = await createLog(world);
+      await produce(log, 'a');
+      await produce(log, 'b');
 
-    world.disk.failNext('write', code, { path: '.log' });
-    await expect(log.syncFiles()).rejects.toThrow(NoSpaceError);
-    expect(directory.state).toBe('online');
-    world.disk.failNext('write', code, { path: '.log' });
-    await directory.close();
+      world.disk.failNext('write', code, { path: '.log' });
+      await expect(log.syncFiles()).rejects.toThrow(NoSpaceError);
+      expect(directory.state).toBe('online');
+      world.disk.failNext('write', code, { path: '.log' });
+      await directory.close();
 
-    const restarted = (await openDirectory(world)).partition('orders', 0)!;
-    expect(await contentOf(restarted)).toEqual(['0:a', '1:b']);
-  });
+      const restarted = (await openDirectory(world)).partition('orders', 0)!;
+      expect(await contentOf(restarted)).toEqual(['0:a', '1:b']);
+    },
+  );
 
-  test.each([
-    'retention',
-    'DeleteRecords',
-  ])('%s frees space on a full disk although appended records cannot be written to the log file yet', async (deletion) => {
-    const world = startWorld();
-    const { directory, log } = await createLog(world, { segmentBytes: 3000, retentionBytes: 2000, fileDeleteDelayMs: 0 });
-    const append = () => log.append(batchOf(['x'.repeat(1500)]), { leaderEpoch: 0, origin: 'client' });
-    for (let count = 0; count < 5; count++) append();
-    await log.syncFiles();
-    // This record creates the journal, which then has space for the next ones.
-    append();
-    await log.flush();
-    await log.syncFiles();
-    await directory.checkpoint();
-    for (let count = 0; count < 3; count++) append();
-    world.disk.setFreeBytes(0);
-    directory.monitor.check();
-    await log.flush();
-    log.highWatermark = log.logEndOffset;
+  test.each(['retention', 'DeleteRecords'])(
+    '%s frees space on a full disk although appended records cannot be written to the log file yet',
+    async (deletion) => {
+      const world = startWorld();
+      const { directory, log } = await createLog(world, { segmentBytes: 3000, retentionBytes: 2000, fileDeleteDelayMs: 0 });
+      const append = () => log.append(batchOf(['x'.repeat(1500)]), { leaderEpoch: 0, origin: 'client' });
+      for (let count = 0; count < 5; count++) append();
+      await log.syncFiles();
+      // This record creates the journal, which then has space for the next ones.
+      append();
+      await log.flush();
+      await log.syncFiles();
+      await directory.checkpoint();
+      for (let count = 0; count < 3; count++) append();
+      world.disk.setFreeBytes(0);
+      directory.monitor.check();
+      await log.flush();
+      log.highWatermark = log.logEndOffset;
 
-    if (deletion === 'retention') await directory.applyRetention();
-    else await log.incrementLogStartOffset(8n);
+      if (deletion === 'retention') await directory.applyRetention();
+      else await log.incrementLogStartOffset(8n);
 
-    expect(segmentOffsetsOf(log)[0]).toBeGreaterThanOrEqual(7n);
-    expect(await contentOf(log)).toHaveLength(Number(log.logEndOffset - log.logStartOffset));
-  });
+      expect(segmentOffsetsOf(log)[0]).toBeGreaterThanOrEqual(7n);
+      expect(await contentOf(log)).toHaveLength(Number(log.logEndOffset - log.logStartOffset));
+    },
+  );
 
   test.each([
     { next: 'with a journal', options: {} },
@@ -401,20 +398,20 @@ describe('failed disk operations', () => {
     expect(restarted.append(batchOf(['d']), { leaderEpoch: 0, origin: 'client' }).firstOffset).toBe(3n);
   });
 
-  test.each([
-    'ENOSPC',
-    'EMFILE',
-  ])('a log that cannot be opened because of %s does not count as corrupt, and the next start opens it', async (code) => {
-    const world = await logOfKilledProcess();
-    world.disk.failNext('open', code, { path: '.log' });
+  test.each(['ENOSPC', 'EMFILE'])(
+    'a log that cannot be opened because of %s does not count as corrupt, and the next start opens it',
+    async (code) => {
+      const world = await logOfKilledProcess();
+      world.disk.failNext('open', code, { path: '.log' });
 
-    const [failed] = (await openDirectory(world)).failedPartitions();
+      const [failed] = (await openDirectory(world)).failedPartitions();
 
-    expect(failed!.failure).toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR' });
-    expect(failed!.failure).not.toBeInstanceOf(CorruptLogError);
-    world.disk = world.disk.restart();
-    expect((await openDirectory(world)).failedPartitions()).toEqual([]);
-  });
+      expect(failed!.failure).toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR' });
+      expect(failed!.failure).not.toBeInstanceOf(CorruptLogError);
+      world.disk = world.disk.restart();
+      expect((await openDirectory(world)).failedPartitions()).toEqual([]);
+    },
+  );
 
   test('if a log is found to be corrupt at any time during a clean shutdown, its acknowledged records are not lost', async () => {
     for (let turns = 0; turns < 60; turns++) {

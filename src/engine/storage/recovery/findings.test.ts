@@ -252,43 +252,44 @@ const cases: Record<FindingKind, Case> = {
   },
 };
 
-test.each(
-  Object.entries(cases) as [FindingKind, Case][],
-)('the finding %s is reported, and handled as its row in findingRows says', async (kind, expected) => {
-  const { action, mayLoseRecords = false } = findingRows[kind];
-  const stopped = await new Stopped(expected.topic ?? 'orders').create(expected.after);
-  const { world, disk } = stopped;
-  await expected.change(stopped);
-  const snapshot = () => new Map(disk.files().map(({ path }) => [path, Buffer.from(disk.contentOf(path))]));
-  const before = snapshot();
-  const reported = recordFindings(world);
+test.each(Object.entries(cases) as [FindingKind, Case][])(
+  'the finding %s is reported, and handled as its row in findingRows says',
+  async (kind, expected) => {
+    const { action, mayLoseRecords = false } = findingRows[kind];
+    const stopped = await new Stopped(expected.topic ?? 'orders').create(expected.after);
+    const { world, disk } = stopped;
+    await expected.change(stopped);
+    const snapshot = () => new Map(disk.files().map(({ path }) => [path, Buffer.from(disk.contentOf(path))]));
+    const before = snapshot();
+    const reported = recordFindings(world);
 
-  const verified = await verifyDirectory({ ...world, path: '/data' });
-  expect(snapshot()).toEqual(before);
-  const directory = await openDirectory(world, { config });
+    const verified = await verifyDirectory({ ...world, path: '/data' });
+    expect(snapshot()).toEqual(before);
+    const directory = await openDirectory(world, { config });
 
-  expect(reported).toContain(kind);
-  if (!expected.needsStart) expect(verified.findings.map((finding) => finding.kind)).toContain(kind);
-  const log = directory.partition(stopped.topic, 0);
-  if (expected.readError) await expect(contentOf(log!)).rejects.toThrow(expected.readError);
-  else expect(log && (await contentOf(log))).toEqual(expected.offsets?.map((offset) => `${offset}:${offset}`));
-  expect(directory.failedPartitions()).toHaveLength(action === 'fail' ? 1 : 0);
-  expect(reportsLoss(directory)).toBe(mayLoseRecords);
-  const after = snapshot();
-  if (action === 'fail') for (const [path, bytes] of before) if (path.endsWith('.log')) expect(after.get(path), path).toEqual(bytes);
-  if (expected.gone) expect([...after.keys()].filter((path) => expected.gone!.test(path))).toEqual([]);
-  const quarantined = [...after].filter(([path]) => path.includes('-stray/') && !/\/(reason\.txt|loss)$/.test(path));
-  expect(quarantined.length > 0).toBe(action === 'quarantine');
-  for (const [name, content] of Object.entries(expected.quarantined ?? {})) {
-    const [, bytes] = quarantined.find(([path]) => path.includes(`-stray/${name}`))!;
-    expect(typeof content === 'number' ? bytes.length : bytes).toEqual(content);
-  }
-  expected.also?.(directory);
-  if (!mayLoseRecords) return;
-  // The controller must learn of the loss even if the broker stops before it has registered.
-  await directory.close();
-  expect(reportsLoss(await openDirectory(world, { config }))).toBe(true);
-});
+    expect(reported).toContain(kind);
+    if (!expected.needsStart) expect(verified.findings.map((finding) => finding.kind)).toContain(kind);
+    const log = directory.partition(stopped.topic, 0);
+    if (expected.readError) await expect(contentOf(log!)).rejects.toThrow(expected.readError);
+    else expect(log && (await contentOf(log))).toEqual(expected.offsets?.map((offset) => `${offset}:${offset}`));
+    expect(directory.failedPartitions()).toHaveLength(action === 'fail' ? 1 : 0);
+    expect(reportsLoss(directory)).toBe(mayLoseRecords);
+    const after = snapshot();
+    if (action === 'fail') for (const [path, bytes] of before) if (path.endsWith('.log')) expect(after.get(path), path).toEqual(bytes);
+    if (expected.gone) expect([...after.keys()].filter((path) => expected.gone!.test(path))).toEqual([]);
+    const quarantined = [...after].filter(([path]) => path.includes('-stray/') && !/\/(reason\.txt|loss)$/.test(path));
+    expect(quarantined.length > 0).toBe(action === 'quarantine');
+    for (const [name, content] of Object.entries(expected.quarantined ?? {})) {
+      const [, bytes] = quarantined.find(([path]) => path.includes(`-stray/${name}`))!;
+      expect(typeof content === 'number' ? bytes.length : bytes).toEqual(content);
+    }
+    expected.also?.(directory);
+    if (!mayLoseRecords) return;
+    // The controller must learn of the loss even if the broker stops before it has registered.
+    await directory.close();
+    expect(reportsLoss(await openDirectory(world, { config }))).toBe(true);
+  },
+);
 
 test.each(['shutdown', 'kill', 'journal'] as const)('recovery finds nothing, and quarantines nothing, after a normal %s', async (end) => {
   const { world } = await new Stopped('orders').create(end);
@@ -316,26 +317,26 @@ test('a log whose first segment was removed keeps its log start offset, so that 
 test.each([
   { stampEpoch: 0, offsets: [0, 1, 2, 3], result: 'is ignored' },
   { stampEpoch: 1, offsets: [3], result: 'hides the records below it' },
-])('if leader epoch 1 exists only in the journal, a log start offset that was saved with epoch $stampEpoch $result', async ({
-  stampEpoch,
-  offsets,
-}) => {
-  const stopped = new Stopped('orders');
-  const log = await (await openDirectory(stopped.world)).createPartition('orders', 0, topicId, defaultLogConfig);
-  log.appendAsFollower(batchAt(0));
-  await log.syncFiles();
-  log.appendAsFollower(Buffer.concat([batchAt(1), batchAt(2, 1), batchAt(3, 2)]));
-  await log.flush();
-  stopped.world.disk = stopped.disk.crash('strict');
-  expect(stopped.disk.readFile(stopped.path(0))).toEqual(batchAt(0));
-  await stopped.setLogStart(3n, { topicId, epoch: stampEpoch });
+])(
+  'if leader epoch 1 exists only in the journal, a log start offset that was saved with epoch $stampEpoch $result',
+  async ({ stampEpoch, offsets }) => {
+    const stopped = new Stopped('orders');
+    const log = await (await openDirectory(stopped.world)).createPartition('orders', 0, topicId, defaultLogConfig);
+    log.appendAsFollower(batchAt(0));
+    await log.syncFiles();
+    log.appendAsFollower(Buffer.concat([batchAt(1), batchAt(2, 1), batchAt(3, 2)]));
+    await log.flush();
+    stopped.world.disk = stopped.disk.crash('strict');
+    expect(stopped.disk.readFile(stopped.path(0))).toEqual(batchAt(0));
+    await stopped.setLogStart(3n, { topicId, epoch: stampEpoch });
 
-  const verified = await verifyDirectory({ ...stopped.world, path: '/data' });
-  const restarted = (await openDirectory(stopped.world)).partition('orders', 0)!;
+    const verified = await verifyDirectory({ ...stopped.world, path: '/data' });
+    const restarted = (await openDirectory(stopped.world)).partition('orders', 0)!;
 
-  expect(await contentOf(restarted)).toEqual(offsets.map((offset) => `${offset}:${offset}`));
-  expect(verified.findings.some(({ kind }) => kind === 'staleLogStart')).toBe(stampEpoch === 0);
-});
+    expect(await contentOf(restarted)).toEqual(offsets.map((offset) => `${offset}:${offset}`));
+    expect(verified.findings.some(({ kind }) => kind === 'staleLogStart')).toBe(stampEpoch === 0);
+  },
+);
 
 test('recovery keeps a saved log start offset, even if the journal contains higher-epoch records that were later truncated', async () => {
   const stopped = new Stopped('orders');
@@ -356,18 +357,17 @@ test('recovery keeps a saved log start offset, even if the journal contains high
   expect(await contentOf(restarted)).toEqual(['2:2']);
 });
 
-test.each([
-  'orders-0/notes.txt',
-  'orders.tar',
-  'broker.log',
-])('recovery does not change the unrelated file /data/backup-2026/%s', async (file) => {
-  const { world } = await new Stopped('orders').create('kill');
-  writeFile(world, `/data/backup-2026/${file}`, Buffer.from('precious'));
+test.each(['orders-0/notes.txt', 'orders.tar', 'broker.log'])(
+  'recovery does not change the unrelated file /data/backup-2026/%s',
+  async (file) => {
+    const { world } = await new Stopped('orders').create('kill');
+    writeFile(world, `/data/backup-2026/${file}`, Buffer.from('precious'));
 
-  await openDirectory(world);
+    await openDirectory(world);
 
-  expect(world.disk.readFile(`/data/backup-2026/${file}`).toString()).toBe('precious');
-});
+    expect(world.disk.readFile(`/data/backup-2026/${file}`).toString()).toBe('precious');
+  },
+);
 
 test('a flushed log is not moved or deleted if its topic id and the recovery point checkpoint are both lost', async () => {
   const stopped = await new Stopped('orders').create('kill');

@@ -290,30 +290,29 @@ describe.each(['clean stop', 'kill -9'] as const)('with missing or older hint fi
   });
 });
 
-test.for([
-  'the stamp of the new topic',
-  'the stamp of the deleted topic',
-  'no stamp',
-] as const)("a deleted topic's leader epochs, with %s next to them, do not make an intact batch look damaged", async (stamp) => {
-  const world = startWorld();
-  const path = '/data/orders-0/leader-epoch-checkpoint';
-  const writeTopic = async (leaderEpochs: readonly number[]) => {
-    const directory = await openDirectory(world);
-    await directory.deletePartition('orders', 0);
-    const log = await directory.createPartition('orders', 0, world.random.bytes(16).toString('base64url'), defaultLogConfig);
-    for (const leaderEpoch of leaderEpochs) log.append(batchOf(['value']), { leaderEpoch, origin: 'client' });
-    await directory.close();
-    return readFiles(world.disk, '/data/orders-0');
-  };
-  // With the old leader epochs, the second batch of the new topic looks as if a bit flip had lowered its epoch.
-  const old = await writeTopic([0, 1, 1]);
-  await writeTopic([0, 0, 1]);
-  writeFile(world, path, old.get('leader-epoch-checkpoint')!);
-  if (stamp === 'the stamp of the deleted topic') writeFile(world, `${path}.stamp`, old.get('leader-epoch-checkpoint.stamp')!);
-  if (stamp === 'no stamp') world.disk.remove(`${path}.stamp`);
+test.for(['the stamp of the new topic', 'the stamp of the deleted topic', 'no stamp'] as const)(
+  "a deleted topic's leader epochs, with %s next to them, do not make an intact batch look damaged",
+  async (stamp) => {
+    const world = startWorld();
+    const path = '/data/orders-0/leader-epoch-checkpoint';
+    const writeTopic = async (leaderEpochs: readonly number[]) => {
+      const directory = await openDirectory(world);
+      await directory.deletePartition('orders', 0);
+      const log = await directory.createPartition('orders', 0, world.random.bytes(16).toString('base64url'), defaultLogConfig);
+      for (const leaderEpoch of leaderEpochs) log.append(batchOf(['value']), { leaderEpoch, origin: 'client' });
+      await directory.close();
+      return readFiles(world.disk, '/data/orders-0');
+    };
+    // With the old leader epochs, the second batch of the new topic looks as if a bit flip had lowered its epoch.
+    const old = await writeTopic([0, 1, 1]);
+    await writeTopic([0, 0, 1]);
+    writeFile(world, path, old.get('leader-epoch-checkpoint')!);
+    if (stamp === 'the stamp of the deleted topic') writeFile(world, `${path}.stamp`, old.get('leader-epoch-checkpoint.stamp')!);
+    if (stamp === 'no stamp') world.disk.remove(`${path}.stamp`);
 
-  const log = (await openDirectory(world)).partition('orders', 0)!;
+    const log = (await openDirectory(world)).partition('orders', 0)!;
 
-  expect(await recordsFrom(log, 0n)).toEqual(['0:value', '1:value', '2:value']);
-  expect(log.epochs.epochOf(1n)).toBe(0);
-});
+    expect(await recordsFrom(log, 0n)).toEqual(['0:value', '1:value', '2:value']);
+    expect(log.epochs.epochOf(1n)).toBe(0);
+  },
+);

@@ -145,7 +145,7 @@ async function* readBatches(file: DiskFile, baseOffset: bigint): AsyncGenerator<
     const start = await load(position, batchSizeAt(window, at));
     return new RecordBatch(window, start);
   };
-  for (let position = 0; position < file.size; ) {
+  for (let position = 0; position < file.size;) {
     const batch = await batchAt(position);
     const end = position + (batch?.sizeInBytes ?? 0);
     const isValid = batch?.isValidCrc() === true;

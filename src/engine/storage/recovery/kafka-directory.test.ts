@@ -33,7 +33,7 @@ function open(world: World): Promise<LogDirectory> {
 /** Describes each batch of a log in one line, in the format of the expected output (batches.txt). */
 async function describeBatches(log: PartitionLog): Promise<string[]> {
   const lines: string[] = [];
-  for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
+  for (let offset = log.logStartOffset; offset < log.logEndOffset;) {
     for (const batch of batchesIn(await readBatches(log, offset, 10_000, log.logEndOffset))) {
       const { baseOffset, lastOffset, baseSequence, producerId, producerEpoch, isControl, maxTimestamp, sizeInBytes, compression, crc } =
         batch;

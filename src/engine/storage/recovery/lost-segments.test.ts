@@ -260,19 +260,19 @@ describe('a log of ours that Apache Kafka has compacted', () => {
     { evidence: "Kafka's snapshot", leave: snapshotOfKafka },
     { evidence: 'the missing format file', leave: (bench: Bench) => bench.remove(/kafka-lite-format/) },
     { evidence: 'a crash before adopt', leave: (bench: Bench) => bench.remove(/cleanshutdown/), isMigration: true },
-  ])('given $evidence, recovery accepts a log that Kafka has compacted, and still detects later damage', async ({
-    leave,
-    isMigration = false,
-  }) => {
-    const { bench, expected } = await compactLikeKafka();
-    leave(bench);
+  ])(
+    'given $evidence, recovery accepts a log that Kafka has compacted, and still detects later damage',
+    async ({ leave, isMigration = false }) => {
+      const { bench, expected } = await compactLikeKafka();
+      leave(bench);
 
-    await expectIntact(bench, expected, { isMigration });
+      await expectIntact(bench, expected, { isMigration });
 
-    writeFile(bench.world, bench.log.segments.list[1]!.location, Buffer.alloc(0));
-    await bench.start();
-    expect(bench.log.segments.damagedRanges).toHaveLength(1);
-  });
+      writeFile(bench.world, bench.log.segments.list[1]!.location, Buffer.alloc(0));
+      await bench.start();
+      expect(bench.log.segments.damagedRanges).toHaveLength(1);
+    },
+  );
 
   test('a log that Kafka has compacted stays intact after a power failure at any point of the first start', () =>
     sweepDiskSteps(1, async (runPartly) => {

@@ -81,7 +81,7 @@ async function rememberGuess({ findings, logStartOffset }: InspectedLog, { disk,
 async function inspectAndRepair(evidence: LogEvidence, { carryOut }: RecoveryOptions): Promise<InspectedLog> {
   const { disk, directory } = evidence;
   let { names } = evidence;
-  for (let first = inspectInterruptedChanges(evidence); ; ) {
+  for (let first = inspectInterruptedChanges(evidence); ;) {
     if (first.length > 0) {
       await carryOut(first);
       names = disk.list(directory);

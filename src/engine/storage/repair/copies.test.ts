@@ -21,18 +21,14 @@ test.each([
   { source: 'is compacted less', batches: all, expected: 'equivalent 2,3,4' },
   { source: 'may have a value whose tombstone is purged here', batches: all, purgedHere: 9n, expected: purged },
   { source: 'has the damaged batch among others', batches: all, purgedHere: 9n, head: at(3).fill(1, 68, 69), expected: 'original 3' },
-])('if a copy $source, a repair uses it only when that is safe (S10)', ({
-  batches,
-  hasGaps = true,
-  purgedHere = 0n,
-  purgedThere = 0n,
-  head,
-  expected,
-}) => {
-  const range = { startOffset: 2n, endOffset: 5n, head, originalBytes: head?.length };
-  const copy = { startOffset: 0n, endOffset: 9n, records: Buffer.concat(batches), purgedOffset: purgedThere };
+])(
+  'if a copy $source, a repair uses it only when that is safe (S10)',
+  ({ batches, hasGaps = true, purgedHere = 0n, purgedThere = 0n, head, expected }) => {
+    const range = { startOffset: 2n, endOffset: 5n, head, originalBytes: head?.length };
+    const copy = { startOffset: 0n, endOffset: 9n, records: Buffer.concat(batches), purgedOffset: purgedThere };
 
-  const patch = verifyCopy(copy, range, { epochs: new EpochCache([{ epoch: 1, startOffset: 0n }]), hasGaps, purgedOffset: purgedHere });
+    const patch = verifyCopy(copy, range, { epochs: new EpochCache([{ epoch: 1, startOffset: 0n }]), hasGaps, purgedOffset: purgedHere });
 
-  expect(typeof patch === 'object' ? `${patch.kind} ${patch.batches.map(({ baseOffset }) => baseOffset)}` : patch).toEqual(expected);
-});
+    expect(typeof patch === 'object' ? `${patch.kind} ${patch.batches.map(({ baseOffset }) => baseOffset)}` : patch).toEqual(expected);
+  },
+);

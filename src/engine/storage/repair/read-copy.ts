@@ -20,7 +20,7 @@ const maxBytes = 1024 * 1024;
 export async function readCopy(log: PartitionLog, wanted: OffsetRange & { readonly isCommitted: boolean }): Promise<Copy | undefined> {
   const upTo = wanted.isCommitted ? log.logEndOffset : log.highWatermark;
   const end = minOffset(wanted.endOffset, upTo);
-  for (let fetchOffset = maxOffset(wanted.startOffset, log.segments.localLogStartOffset); fetchOffset < end; ) {
+  for (let fetchOffset = maxOffset(wanted.startOffset, log.segments.localLogStartOffset); fetchOffset < end;) {
     // An offset gap between two segments can mean that records were lost. But the requesting replica treats any gap in a response as the
     // result of compaction. So start the response after the gap.
     const [segment, next] = log.segments.view(fetchOffset).segments;

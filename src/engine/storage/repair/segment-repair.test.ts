@@ -108,7 +108,7 @@ class Bench {
     const { log } = this;
     const texts: string[] = [];
     try {
-      for (let fetchOffset = 0n; fetchOffset < log.lastStableOffset; ) {
+      for (let fetchOffset = 0n; fetchOffset < log.lastStableOffset;) {
         const read = await log.read({ fetchOffset, upTo: log.lastStableOffset, maxBytes: 1, listsAbortedTransactions: true });
         const batch = [...batchesIn(read.records)][0]!;
         const isAborted = read.abortedTransactions.some(({ producerId }) => producerId === batch.producerId);
@@ -322,34 +322,36 @@ test('a batch whose base offset is too high is detected as damaged, even if the 
   await expect(readBatches(bench.log, 12n, 1, 24n)).rejects.toThrow('offsets 12 to 15 are damaged');
 });
 
-test.each(
-  endings,
-)('a batch that starts a leader epoch is detected as damaged after %s if a bit flip gives it the previous epoch', async (ending) => {
-  const bench = await new Bench().write(plain(), (index) => (index < 8 ? 2 : 3));
-  await bench.damage(8, (bytes) => (bytes[15]! ^= 1));
-  await bench.restart(ending);
-  expect(await bench.findUnreadable()).toEqual([16, 17]);
+test.each(endings)(
+  'a batch that starts a leader epoch is detected as damaged after %s if a bit flip gives it the previous epoch',
+  async (ending) => {
+    const bench = await new Bench().write(plain(), (index) => (index < 8 ? 2 : 3));
+    await bench.damage(8, (bytes) => (bytes[15]! ^= 1));
+    await bench.restart(ending);
+    expect(await bench.findUnreadable()).toEqual([16, 17]);
 
-  await bench.repair();
+    await bench.repair();
 
-  expect([await bench.findUnreadable(), bench.log.epochs.epochOf(16n)]).toEqual([[], 3]);
-});
+    expect([await bench.findUnreadable(), bench.log.epochs.epochOf(16n)]).toEqual([[], 3]);
+  },
+);
 
-test.each([
-  0, 255,
-])('if the last bytes before an empty segment are overwritten with %i, only the offsets of these bytes are damaged', async (value) => {
-  for (const ending of endings) {
-    const bench = await new Bench().write(plain());
-    bench.log.roll();
-    await bench.restart('a clean stop');
-    await bench.damage(10, (bytes) => bytes.fill(value));
+test.each([0, 255])(
+  'if the last bytes before an empty segment are overwritten with %i, only the offsets of these bytes are damaged',
+  async (value) => {
+    for (const ending of endings) {
+      const bench = await new Bench().write(plain());
+      bench.log.roll();
+      await bench.restart('a clean stop');
+      await bench.damage(10, (bytes) => bytes.fill(value));
 
-    for (const start of [1, 2]) {
-      await bench.restart(ending);
-      expect(await bench.findUnreadable(), `${ending} ${start}`).toEqual([20, 21, 22, 23]);
+      for (const start of [1, 2]) {
+        await bench.restart(ending);
+        expect(await bench.findUnreadable(), `${ending} ${start}`).toEqual([20, 21, 22, 23]);
+      }
     }
-  }
-});
+  },
+);
 
 test('after a start with a destroyed batch header, the broker rejects retries of that batch until the log is repaired', async () => {
   const at = (producerId: bigint, baseSequence: number) => batchOf(['value'], { producerId, producerEpoch: 0, baseSequence });

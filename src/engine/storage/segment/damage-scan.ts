@@ -59,7 +59,7 @@ export class DamageScan {
    */
   *parts(from = 0, until = Number.POSITIVE_INFINITY): Generator<SegmentPart> {
     const segment = this.#segment;
-    for (let at = yield* this.#findStart(from); at.position < Math.min(segment.size, until); ) {
+    for (let at = yield* this.#findStart(from); at.position < Math.min(segment.size, until);) {
       const known = segment.damage.nextFrom(at.position);
       if (known !== undefined && known.from <= at.position) {
         yield known;
@@ -220,7 +220,7 @@ export class DamageScan {
     const whole = this.#tryRead(position, length);
     if (whole !== undefined) return whole.length === length ? whole : Buffer.concat([whole], length);
     const bytes = Buffer.alloc(length);
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const count = Math.min(pageBytes - ((position + at) % pageBytes), length - at);
       this.#tryRead(position + at, count)?.copy(bytes, at);
       at += count;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { silentLogger } from '#platform';
 import { isCollected } from '#platform/node/optimizations/testing.ts';
@@ -107,22 +107,22 @@ test('indexes without checksums, as Apache Kafka writes them, are rebuilt once',
 });
 
 describe.each(['.index', '.timeindex'] as const)('a %s file that is damaged while the broker runs', (suffix) => {
-  test.each([
-    'deleted',
-    'corrupt',
-  ])('an index file that is %s while the broker runs causes no wrong lookup or truncation', async (damage) => {
-    const { world } = await createClosedLog();
-    const { log } = await reopenLog(world);
-    if (damage === 'deleted') world.disk.remove(firstSegment + suffix);
-    else world.disk.flipBit(firstSegment + suffix, 19);
+  test.each(['deleted', 'corrupt'])(
+    'an index file that is %s while the broker runs causes no wrong lookup or truncation',
+    async (damage) => {
+      const { world } = await createClosedLog();
+      const { log } = await reopenLog(world);
+      if (damage === 'deleted') world.disk.remove(firstSegment + suffix);
+      else world.disk.flipBit(firstSegment + suffix, 19);
 
-    expect(await runAllIndexLookups(log)).toEqual(await expectedLookupResults());
-    const before = await contentOf(log);
-    log.highWatermark = 0n;
-    await log.truncateTo(6n);
+      expect(await runAllIndexLookups(log)).toEqual(await expectedLookupResults());
+      const before = await contentOf(log);
+      log.highWatermark = 0n;
+      await log.truncateTo(6n);
 
-    expect(await contentOf(log)).toEqual(before.slice(0, 6));
-  });
+      expect(await contentOf(log)).toEqual(before.slice(0, 6));
+    },
+  );
 });
 
 test('the next start rebuilds an index whose file was deleted before its segment was rolled', async () => {
@@ -151,13 +151,13 @@ test('an index loses no entries if saving it fails because too many files are op
   expect(log.segments.list[0]!.offsetIndex.length).toBe(99);
 });
 
-test('an offset index behaves like a plain list of entries after any sequence of appends, truncations, saves and evictions', () => {
+test('an offset index behaves like a plain list of entries after any sequence of appends, truncations, saves and evictions', async () => {
   const operation = fc.oneof(
     { weight: 3, arbitrary: fc.record({ append: fc.integer({ min: 1, max: 12 }) }) },
     fc.record({ truncate: fc.nat(60) }),
     fc.record({ save: fc.boolean() }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 20 }), (operations) => {
       const { disk } = startWorld();
       const file = new IndexFile(offsetIndexEntryBytes, { disk, indexCache: new IndexCache(40) }, () => '/index');

@@ -153,7 +153,7 @@ export class Segment implements ReadableSegment {
 
   /** Yields the ranges of file positions from `start` on, and skips the ranges that are known to be damaged. */
   *intactSpans(start: number): Generator<{ from: number; to: number }> {
-    for (let from = start; from < this.size; ) {
+    for (let from = start; from < this.size;) {
       const next = this.damage.nextFrom(from);
       const to = next?.from ?? this.size;
       if (from < to) yield { from, to };

@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { OffsetSet, type Span } from './offset-set.ts';
 
 const span = fc.record({ from: fc.bigInt(0n, 30n), until: fc.bigInt(0n, 30n) });
 const offsetsOf = ({ from, until }: Span) => Array.from({ length: Number(until - from) }, (_, index) => from + BigInt(index));
 
-test('an offset set contains the same offsets after toCommit and fromCommit', () => {
-  fc.assert(
+test('an offset set contains the same offsets after toCommit and fromCommit', async () => {
+  await fc.assert(
     fc.property(fc.array(span), span, (added, asked) => {
       const set = new OffsetSet();
       for (const each of added) set.add(each);

@@ -96,14 +96,14 @@ test.each<{ target: ResetTarget; expected: number[] }>([
   { target: { to: 'time', timestamp: 0n }, expected: [0, 1] },
   { target: { to: 'shift', by: 1n }, expected: [0] },
   { target: { to: 'current' }, expected: [0] },
-])('a reset of all topics to $target.to changes the partitions $expected, if only partition 0 has a commit', async ({
-  target,
-  expected,
-}) => {
-  const places = await listPartitionsToReset(cluster, 'readers', 'committed', target);
+])(
+  'a reset of all topics to $target.to changes the partitions $expected, if only partition 0 has a commit',
+  async ({ target, expected }) => {
+    const places = await listPartitionsToReset(cluster, 'readers', 'committed', target);
 
-  expect(places.map(({ partition }) => partition)).toEqual(expected);
-});
+    expect(places.map(({ partition }) => partition)).toEqual(expected);
+  },
+);
 
 test('an offset reset for a topic or partition that does not exist fails, and the error message names it', async () => {
   await expect(listPartitionsInScope(cluster, 'readers', [{ topic: 'nope', partitions: 'all' }])).rejects.toMatchObject({

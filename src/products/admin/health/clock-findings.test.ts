@@ -9,13 +9,12 @@ test.each([
   { sentAt: at - 2_000, receivedAt: at + 3_000, skew: 0, because: 'the response was created between request and arrival' },
   { sentAt: at - 9_000, receivedAt: at - 8_000, skew: 8_000, because: 'a response cannot be created after its arrival' },
   { sentAt: at + 10_999, receivedAt: at + 12_000, skew: -10_000, because: 'a response cannot be created before its request' },
-])('for a request at $sentAt with a response at $receivedAt, the minimum clock skew is $skew ms: $because', ({
-  sentAt,
-  receivedAt,
-  skew,
-}) => {
-  expect(minimumSkewMs(date, sentAt, receivedAt)).toBe(skew);
-});
+])(
+  'for a request at $sentAt with a response at $receivedAt, the minimum clock skew is $skew ms: $because',
+  ({ sentAt, receivedAt, skew }) => {
+    expect(minimumSkewMs(date, sentAt, receivedAt)).toBe(skew);
+  },
+);
 
 test('the clock skew is undefined without a valid Date header', () => {
   expect([minimumSkewMs(undefined, at, at), minimumSkewMs('yesterday', at, at)]).toEqual([undefined, undefined]);

@@ -80,7 +80,7 @@ export async function restorePartition(
 function nextRequest(batches: readonly RecordBatch[], end: bigint): RecordBatch[] {
   const request: RecordBatch[] = [];
   let [next, bytes] = [end, 0];
-  for (let index = batches.findIndex(({ lastOffset }) => lastOffset >= end); batches[index] !== undefined; ) {
+  for (let index = batches.findIndex(({ lastOffset }) => lastOffset >= end); batches[index] !== undefined;) {
     const { baseOffset } = batches[index]!;
     const batch = baseOffset > next ? emptyBatch(next, minOffset(baseOffset, next + restoreLimits.offsets)) : batches[index++]!;
     bytes += batch.sizeInBytes;

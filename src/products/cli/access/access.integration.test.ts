@@ -170,11 +170,9 @@ test('max.connections.per.ip=0 is accepted together with the addresses that may 
   expect(await runCommand('config', 'set', 'broker', 'default', ...settings, '--dry-run')).toMatchObject({ code: 0 });
 });
 
-test.each([
-  '--user=*',
-  '--user=bob,carol',
-  '--user=User:bob',
-  '--client-id=*',
-])('a quota for %s is refused, because it limits nobody', async (flag) => {
-  expect(await runCommand('quota', 'set', 'producer_byte_rate=1000', flag)).toMatchObject({ code: 2, output: '' });
-});
+test.each(['--user=*', '--user=bob,carol', '--user=User:bob', '--client-id=*'])(
+  'a quota for %s is refused, because it limits nobody',
+  async (flag) => {
+    expect(await runCommand('quota', 'set', 'producer_byte_rate=1000', flag)).toMatchObject({ code: 2, output: '' });
+  },
+);

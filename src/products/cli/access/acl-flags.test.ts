@@ -13,11 +13,9 @@ test('an ACL applies to IP addresses and networks', () => {
   ]);
 });
 
-test.each([
-  '10.0.0.0/33',
-  'client.example.org',
-  '10.0.0.*',
-  '',
-])('an ACL with the host "%s" is rejected, because it would deny nothing', (host) => {
-  expect(() => hostsOf(host)).toThrow(`--host=${host}: an ACL can only contain IP addresses`);
-});
+test.each(['10.0.0.0/33', 'client.example.org', '10.0.0.*', ''])(
+  'an ACL with the host "%s" is rejected, because it would deny nothing',
+  (host) => {
+    expect(() => hostsOf(host)).toThrow(`--host=${host}: an ACL can only contain IP addresses`);
+  },
+);

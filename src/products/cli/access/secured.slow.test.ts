@@ -104,28 +104,28 @@ test('a consumer stops reading when its user is removed', async () => {
   expect(consumer.output).toBe('before\n');
 }, 60_000);
 
-test.each([
-  'SCRAM-SHA-256',
-  'SCRAM-SHA-512',
-  'PLAIN',
-])('users who log in with %s can change and remove their own login', async (mechanism) => {
-  const admin = await settingsFlag('admin', adminSettings);
-  await writeFile(`${directory}/password`, 'secret');
-  await writeFile(`${directory}/new-password`, 'changed');
-  await runInProcess(['user', 'add', 'frank', `--password-file=${directory}/password`, admin]);
-  await runInProcess(['acl', 'add', '--user=frank', '--allow=all', '--cluster', admin]);
-  const loginWith = (password: string) =>
-    settingsFlag('frank', loginAs('frank', password).replace(/^sasl\.mechanism=.*$/m, `sasl.mechanism=${mechanism}`));
+test.each(['SCRAM-SHA-256', 'SCRAM-SHA-512', 'PLAIN'])(
+  'users who log in with %s can change and remove their own login',
+  async (mechanism) => {
+    const admin = await settingsFlag('admin', adminSettings);
+    await writeFile(`${directory}/password`, 'secret');
+    await writeFile(`${directory}/new-password`, 'changed');
+    await runInProcess(['user', 'add', 'frank', `--password-file=${directory}/password`, admin]);
+    await runInProcess(['acl', 'add', '--user=frank', '--allow=all', '--cluster', admin]);
+    const loginWith = (password: string) =>
+      settingsFlag('frank', loginAs('frank', password).replace(/^sasl\.mechanism=.*$/m, `sasl.mechanism=${mechanism}`));
 
-  const change = ['user', 'add', 'frank', `--password-file=${directory}/new-password`, await loginWith('secret')];
-  expect(await runInProcess(change)).toMatchObject({ code: 0, errors: expect.stringContaining('Write the new password') });
-  const remove = ['user', 'remove', 'frank', await loginWith('changed')];
-  expect(await runInProcess(remove)).toMatchObject({ code: 2, errors: expect.stringContaining('frank is the user of this command') });
+    const change = ['user', 'add', 'frank', `--password-file=${directory}/new-password`, await loginWith('secret')];
+    expect(await runInProcess(change)).toMatchObject({ code: 0, errors: expect.stringContaining('Write the new password') });
+    const remove = ['user', 'remove', 'frank', await loginWith('changed')];
+    expect(await runInProcess(remove)).toMatchObject({ code: 2, errors: expect.stringContaining('frank is the user of this command') });
 
-  expect((await runInProcess([...remove, '--force', '--with-access'])).code).toBe(2);
-  expect(await runInProcess([...remove, '--force'])).toMatchObject({ code: 0, errors: '' });
-  expect((await runInProcess(['user', 'list', admin])).output).not.toContain('frank');
-}, 30_000);
+    expect((await runInProcess([...remove, '--force', '--with-access'])).code).toBe(2);
+    expect(await runInProcess([...remove, '--force'])).toMatchObject({ code: 0, errors: '' });
+    expect((await runInProcess(['user', 'list', admin])).output).not.toContain('frank');
+  },
+  30_000,
+);
 
 test('a command explains why it failed if its TLS settings or its login are wrong', async () => {
   const wrongPassword = await settingsFlag('wrong-password', loginAs('admin', 'wrong'));

@@ -88,14 +88,14 @@ test('data in two volumes is rejected, unless the user has chosen a data directo
   expect((await read(open, { files, flags: { memory: true } })).directory).toBeUndefined();
 });
 
-test.each<Record<string, string>>([
-  {},
-  { KAFKA_LOG_DIRS: '/var/lib/kafka/data' },
-])("a volume whose data the image's volume may hide is rejected: %j", async (more) => {
-  await expect(read({ ...open, ...more }, { volumes: ['/var/lib/kafka'] })).rejects.toThrow(
-    'Mount that volume at /data instead, and set KAFKA_LOG_DIRS=/data/data.',
-  );
-});
+test.each<Record<string, string>>([{}, { KAFKA_LOG_DIRS: '/var/lib/kafka/data' }])(
+  "a volume whose data the image's volume may hide is rejected: %j",
+  async (more) => {
+    await expect(read({ ...open, ...more }, { volumes: ['/var/lib/kafka'] })).rejects.toThrow(
+      'Mount that volume at /data instead, and set KAFKA_LOG_DIRS=/data/data.',
+    );
+  },
+);
 
 test.each([
   { volumes: [], directory: '/data', files: {}, isNoted: true },
@@ -108,16 +108,16 @@ test.each([
   expect(notes).toEqual(isNoted ? [expect.stringContaining(`starts empty, in ${directory}.`)] : []);
 });
 
-test.each([
-  '/var/lib/redpanda',
-  '/var/lib/redpanda/data',
-])('a volume at %s is rejected, unless the user has chosen a data directory', async (path) => {
-  const volumes = [path];
+test.each(['/var/lib/redpanda', '/var/lib/redpanda/data'])(
+  'a volume at %s is rejected, unless the user has chosen a data directory',
+  async (path) => {
+    const volumes = [path];
 
-  await expect(read(open, { volumes })).rejects.toThrow(`The volume at ${path} is for Redpanda`);
-  expect((await read({ ...open, KAFKA_LOG_DIRS: '/own' }, { volumes })).directory).toBe('/own');
-  expect((await read(open, { volumes: [path, '/var/lib/kafka/data'] })).directory).toBe('/var/lib/kafka/data');
-});
+    await expect(read(open, { volumes })).rejects.toThrow(`The volume at ${path} is for Redpanda`);
+    expect((await read({ ...open, KAFKA_LOG_DIRS: '/own' }, { volumes })).directory).toBe('/own');
+    expect((await read(open, { volumes: [path, '/var/lib/kafka/data'] })).directory).toBe('/var/lib/kafka/data');
+  },
+);
 
 test.each([
   { kind: 'ZooKeeper', text: 'broker.id=1\nversion=0\n', fix: '`topic copy`' },

@@ -28,18 +28,18 @@ async function replaceAuthority(files: SecurityFiles): Promise<string> {
   return files.authorities()[0]!.id;
 }
 
-test.each([
-  {},
-  { secure: true },
-])('with the flags %o, a secure broker does not start if ca.pem is missing, and does not replace the key of its CA', async (flags) => {
-  const files = await start({ secure: true });
-  const key = files.find('authorityKey');
-  files.remove('authority');
+test.each([{}, { secure: true }])(
+  'with the flags %o, a secure broker does not start if ca.pem is missing, and does not replace the key of its CA',
+  async (flags) => {
+    const files = await start({ secure: true });
+    const key = files.find('authorityKey');
+    files.remove('authority');
 
-  await expect(start(flags)).rejects.toThrow('/data/security/ca.pem is missing');
+    await expect(start(flags)).rejects.toThrow('/data/security/ca.pem is missing');
 
-  expect(files.find('authorityKey')).toBe(key);
-});
+    expect(files.find('authorityKey')).toBe(key);
+  },
+);
 
 test.each(['authority', 'authorityKey', 'keyStore'] as const)('the error for a corrupt %s names the file', async (file) => {
   const files = await start({ secure: true });

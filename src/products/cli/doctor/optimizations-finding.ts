@@ -31,5 +31,5 @@ export async function optimizationsFinding(): Promise<Finding> {
   );
   const finding = { what: 'Speed tricks', seen: seen.join('; ') };
   if (!results.some(({ obstacle }) => unexpected.includes(obstacle))) return { ...finding, level: 'ok' };
-  return { ...finding, level: 'warn', advice: 'Brokers work, but need more CPU time and memory. Use Node 24, or update this program.' };
+  return { ...finding, level: 'warn', advice: 'Brokers work, but need more CPU time and memory. Use Node 26, or update this program.' };
 }

@@ -94,20 +94,21 @@ const refusals: { what: string; change(directory: string): void; error: RegExp; 
   },
 ];
 
-test.each(
-  refusals.flatMap(({ commands = ['adopt', 'graduate'], ...refusal }) => commands.map((command) => ({ command, ...refusal }))),
-)('$command refuses $what, and changes no file', async ({ command, change, error }) => {
-  const directory = copyCluster();
-  change(directory);
-  const before = filesOf(directory);
+test.each(refusals.flatMap(({ commands = ['adopt', 'graduate'], ...refusal }) => commands.map((command) => ({ command, ...refusal }))))(
+  '$command refuses $what, and changes no file',
+  async ({ command, change, error }) => {
+    const directory = copyCluster();
+    change(directory);
+    const before = filesOf(directory);
 
-  const { code, errors } = await runInProcess([command, directory]);
+    const { code, errors } = await runInProcess([command, directory]);
 
-  expect(errors).toMatch(error);
-  expect(errors).toMatch(/^error: [^\n]*\n$/);
-  expect(code).not.toBe(0);
-  expect(filesOf(directory)).toEqual(before);
-});
+    expect(errors).toMatch(error);
+    expect(errors).toMatch(/^error: [^\n]*\n$/);
+    expect(code).not.toBe(0);
+    expect(filesOf(directory)).toEqual(before);
+  },
+);
 
 test('adopt accepts a metadata log whose last batch is torn', async () => {
   const directory = copyCluster();

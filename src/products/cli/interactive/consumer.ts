@@ -22,7 +22,7 @@ export async function interactiveConsumer(session: InteractiveSession, client: C
   let isDown = false;
   let page: MessagePage = new Map();
   let pageEnd = 0;
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     // Use /consume for each offset that the page lacks, because that route says why an offset has no message.
     const message = page.get(offset);
     const consumed: ConsumeResult = message === undefined ? await client.consume(topic, leader, offset) : { outcome: 'message', message };

@@ -42,19 +42,23 @@ test('produce writes nothing if it cannot ask the registry, unless it gets --no-
   expect(await cluster.records('orders')).toHaveLength(1);
 });
 
-test.each(['password', 'certificate'] as const)('a user with a %s who may only write needs no flag, with or without a schema', {
-  timeout: 120_000,
-}, async (login) => {
-  const topics = ['orders', 'notes'];
-  const acls = topics.map((topic) => ({ user: 'shop', topic, producer: true }));
-  await using cluster = await startCluster({ topics, schemas, security: { login, users: { shop: 'secret' }, acls } });
-  const directory = mkdtempSync(join(tmpdir(), 'kafka-lite-produce-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  const file = join(directory, 'shop.properties');
-  writeFileSync(file, formatProperties(cluster.clientSettings('shop').java));
+test.each(['password', 'certificate'] as const)(
+  'a user with a %s who may only write needs no flag, with or without a schema',
+  {
+    timeout: 120_000,
+  },
+  async (login) => {
+    const topics = ['orders', 'notes'];
+    const acls = topics.map((topic) => ({ user: 'shop', topic, producer: true }));
+    await using cluster = await startCluster({ topics, schemas, security: { login, users: { shop: 'secret' }, acls } });
+    const directory = mkdtempSync(join(tmpdir(), 'kafka-lite-produce-'));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const file = join(directory, 'shop.properties');
+    writeFileSync(file, formatProperties(cluster.clientSettings('shop').java));
 
-  for (const topic of topics) expect(await produce(topic, `--command-config=${file}`)).toMatchObject({ code: 0 });
+    for (const topic of topics) expect(await produce(topic, `--command-config=${file}`)).toMatchObject({ code: 0 });
 
-  expect((await cluster.records('orders'))[0]!.valueBytes![0]).toBe(0);
-  expect(await cluster.records('notes')).toMatchObject([{ value: '{"id":7}' }]);
-});
+    expect((await cluster.records('orders'))[0]!.valueBytes![0]).toBe(0);
+    expect(await cluster.records('notes')).toMatchObject([{ value: '{"id":7}' }]);
+  },
+);

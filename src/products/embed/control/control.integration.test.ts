@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { fetchText } from '#platform';
 import type { KafkaCluster } from '../kafka-cluster.ts';
@@ -97,7 +97,7 @@ test('no input to any operation causes an unexpected error, or harms the cluster
     );
 
   for (const { name, example, waits } of operations)
-    for (const input of fc.sample(fc.oneof(mutate(example), value), { seed: 1, numRuns: 25 })) {
+    for (const input of await fc.sample(fc.oneof(mutate(example), value), { seed: 1, numRuns: 25 })) {
       // Valid waits must end soon.
       const sent = waits ? { ...Object(input), wait: { ...Object(Object(input).wait), timeout: 1 } } : input;
       const { status, error } = await post(name, JSON.stringify(sent), {}, single.controlUrl);

@@ -14,18 +14,19 @@ const readValues = async (topic: string, options?: Parameters<KafkaCluster['reco
 test.each([
   { count: 100_000, maxBytes: 1_048_588 },
   { count: 2_000, maxBytes: 1_000 },
-])('produce() writes $count records to one partition with max.message.bytes=$maxBytes', { timeout: 60_000 }, async ({
-  count,
-  maxBytes,
-}) => {
-  await cluster.createTopics({ many: { partitions: 1, config: { 'max.message.bytes': maxBytes } } });
-  const values = Array.from({ length: count }, (_, index) => `record ${index}`);
+])(
+  'produce() writes $count records to one partition with max.message.bytes=$maxBytes',
+  { timeout: 60_000 },
+  async ({ count, maxBytes }) => {
+    await cluster.createTopics({ many: { partitions: 1, config: { 'max.message.bytes': maxBytes } } });
+    const values = Array.from({ length: count }, (_, index) => `record ${index}`);
 
-  const written = await cluster.produce('many', values);
+    const written = await cluster.produce('many', values);
 
-  expect(written.findIndex(({ offset }, index) => offset !== BigInt(index))).toBe(-1);
-  expect([written.length, (await readValues('many')).join()]).toEqual([count, values.join()]);
-});
+    expect(written.findIndex(({ offset }, index) => offset !== BigInt(index))).toBe(-1);
+    expect([written.length, (await readValues('many')).join()]).toEqual([count, values.join()]);
+  },
+);
 
 test('produce() writes nothing after a record that is too large', async () => {
   await cluster.createTopics({ small: { partitions: 1, config: { 'max.message.bytes': 1_000 } } });

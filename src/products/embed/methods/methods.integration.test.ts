@@ -30,32 +30,32 @@ test.each(classes)('every public method of $name has an entry in the table of pa
   expect(Object.keys({ ...methods.waiting, ...methods.immediate }).sort()).toEqual(names.sort());
 });
 
-test.each(classes)('every parameter of $name rejects a value of the wrong type, and the error names the parameter', async ({
-  methods,
-  instance,
-}) => {
-  const valid: Record<string, unknown> = {
-    topic: 'orders',
-    subject: 'orders-value',
-    groupId: 'billing',
-    state: 'empty',
-    lag: 0,
-    partition: 0,
-    options: {},
-    test() {},
-  };
-  for (const [method, { parameters }] of Object.entries<{ parameters: object }>({ ...methods.waiting, ...methods.immediate })) {
-    const names = Object.keys(parameters);
-    for (const [index, name] of names.entries()) {
-      for (const wrong of [null, Number.NaN, true, Symbol('wrong'), name === 'test' ? {} : () => {}]) {
-        const calling = call(instance(), method, ...names.slice(0, index).map((earlier) => valid[earlier]), wrong);
+test.each(classes)(
+  'every parameter of $name rejects a value of the wrong type, and the error names the parameter',
+  async ({ methods, instance }) => {
+    const valid: Record<string, unknown> = {
+      topic: 'orders',
+      subject: 'orders-value',
+      groupId: 'billing',
+      state: 'empty',
+      lag: 0,
+      partition: 0,
+      options: {},
+      test() {},
+    };
+    for (const [method, { parameters }] of Object.entries<{ parameters: object }>({ ...methods.waiting, ...methods.immediate })) {
+      const names = Object.keys(parameters);
+      for (const [index, name] of names.entries()) {
+        for (const wrong of [null, Number.NaN, true, Symbol('wrong'), name === 'test' ? {} : () => {}]) {
+          const calling = call(instance(), method, ...names.slice(0, index).map((earlier) => valid[earlier]), wrong);
 
-        await expect(calling).rejects.toThrow(OptionError);
-        await expect(calling).rejects.toThrow(`${method}(): ${name.replace('...', '')}`);
+          await expect(calling).rejects.toThrow(OptionError);
+          await expect(calling).rejects.toThrow(`${method}(): ${name.replace('...', '')}`);
+        }
       }
     }
-  }
-});
+  },
+);
 
 test.each<[string, unknown[], string]>([
   ['produce', ['orders', { id: 1 }], 'produce(): records={…}: must be a string, or an object with a value. Examples: { value: { id: 1 } }'],

@@ -442,11 +442,9 @@ test('skipped kinds and faults are listed as not tried', () => {
   });
 });
 
-test.each([
-  'duplicate',
-  'duplicates:orders#1',
-  'duplicate:orders@1',
-  'tombstone:orders#1',
-])('%s is refused as the name of a fault', (name) => {
-  expect(() => parseFault('KAFKA_FAULT', name)).toThrow('is not the name of a fault');
-});
+test.each(['duplicate', 'duplicates:orders#1', 'duplicate:orders@1', 'tombstone:orders#1'])(
+  '%s is refused as the name of a fault',
+  (name) => {
+    expect(() => parseFault('KAFKA_FAULT', name)).toThrow('is not the name of a fault');
+  },
+);

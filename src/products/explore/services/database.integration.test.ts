@@ -73,13 +73,12 @@ test.each([
   expect(text).toBe(expected.replace('PROXY', `127.0.0.1:${proxy.port}`));
 });
 
-test.each([
-  'postgres://app:1234@localhost/shop',
-  'localhost',
-  'localhost:70000',
-])('%s is refused, without showing a password', async (address) => {
-  await expect(createDatabase().proxy(address)).rejects.toThrow(/^(?!.*1234).*has no host and port/);
-});
+test.each(['postgres://app:1234@localhost/shop', 'localhost', 'localhost:70000'])(
+  '%s is refused, without showing a password',
+  async (address) => {
+    await expect(createDatabase().proxy(address)).rejects.toThrow(/^(?!.*1234).*has no host and port/);
+  },
+);
 
 async function proxyEchoServer(database: Database) {
   const server = createServer({ allowHalfOpen: true }, (socket) => socket.on('error', () => {}).pipe(socket)).listen(0, '127.0.0.1');

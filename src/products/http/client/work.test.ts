@@ -142,17 +142,18 @@ test('a job is released without its retry delay if the server does not support r
   expect(queue.errors.at(-1)!.error).toMatchObject({ status: 501 });
 });
 
-test.each([
-  401, 403, 404,
-])('status %i stops the worker with an error, after the worker has acknowledged its running job', async (status) => {
-  const queue = queueOf(1, ({ url }) => (url.searchParams.get('limit') === '1' ? problem(status, 'REFUSED') : undefined));
+test.each([401, 403, 404])(
+  'status %i stops the worker with an error, after the worker has acknowledged its running job',
+  async (status) => {
+    const queue = queueOf(1, ({ url }) => (url.searchParams.get('limit') === '1' ? problem(status, 'REFUSED') : undefined));
 
-  const ended = queue.work(() => sleep(100), { group: 'packers', concurrency: 2 }).done.catch((error: unknown) => error);
-  await pass(100);
+    const ended = queue.work(() => sleep(100), { group: 'packers', concurrency: 2 }).done.catch((error: unknown) => error);
+    await pass(100);
 
-  expect(await ended).toMatchObject({ status, message: 'The worker of group packers for topic orders has stopped. It failed.' });
-  expect(queue.bodiesOf('acknowledge')).toHaveLength(1);
-});
+    expect(await ended).toMatchObject({ status, message: 'The worker of group packers for topic orders has stopped. It failed.' });
+    expect(queue.bodiesOf('acknowledge')).toHaveLength(1);
+  },
+);
 
 test("stopping a worker aborts its jobs' signals, renews locks until the handlers end, and releases unstarted jobs", async () => {
   const queue = queueOf(3, async ({ url }) => void (url.searchParams.get('limit') === '1' && (await sleep(300))));

@@ -95,7 +95,7 @@ export function work(api: Api, topic: string, handler: JobHandler, options: Work
   }
 
   async function run(): Promise<void> {
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       await changed.until(() => isStopping || freeSlots() > 0);
       if (isStopping) break;
       try {

@@ -51,16 +51,15 @@ describe('the brokers of `up` and startCluster()', () => {
     );
   });
 
-  test.each([
-    { state: 'stopped' },
-    { state: 'paused' },
-    { isolated: true },
-  ])('the last reachable broker rejects the fault %j, because no broker would be left to undo the fault', async (change) => {
-    brokers.set(1, { ...healthy, state: 'stopped' });
+  test.each([{ state: 'stopped' }, { state: 'paused' }, { isolated: true }])(
+    'the last reachable broker rejects the fault %j, because no broker would be left to undo the fault',
+    async (change) => {
+      brokers.set(1, { ...healthy, state: 'stopped' });
 
-    expect(await send(listen(controls), 'PUT', '/v1/faults/2', change)).toMatchObject({ status: 409, body: { code: 'LAST_BROKER' } });
-    expect(brokers.get(2)).toEqual(healthy);
-  });
+      expect(await send(listen(controls), 'PUT', '/v1/faults/2', change)).toMatchObject({ status: 409, body: { code: 'LAST_BROKER' } });
+      expect(brokers.get(2)).toEqual(healthy);
+    },
+  );
 
   test('a retired broker that still runs does not allow a stop of the last broker of the cluster', async () => {
     // The metadata has only the brokers 1 to 3.

@@ -1,13 +1,13 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeClaim, encodeClaim } from './claim-token.ts';
 
 const topicId = 'b3JkZXJzLW9mLXRoZS1zaA';
 
-test('a claim is the same after it was encoded and decoded', () => {
+test('a claim is the same after it was encoded and decoded', async () => {
   const range = fc.record({ partition: fc.nat(), firstOffset: fc.bigInt(0n, 2n ** 62n), count: fc.integer({ min: 1, max: 100 }) });
   const claims = fc.record({ memberId: fc.string(), leader: fc.nat(), epoch: fc.nat(), ranges: fc.array(range, { maxLength: 20 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(claims, ({ ranges, ...claim }) => {
       const all = ranges.map(({ partition, firstOffset, count }) => {
         return { topic: 'orders', topicId, partition, firstOffset, lastOffset: firstOffset + BigInt(count) - 1n };

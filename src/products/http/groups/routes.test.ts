@@ -358,25 +358,23 @@ describe('DELETE /v1/groups/{group}/offsets', () => {
     { errorCode: 'NONE', partitionError: 'GROUP_SUBSCRIBED_TO_TOPIC', status: 409, code: 'GROUP_SUBSCRIBED_TO_TOPIC' },
     { errorCode: 'NON_EMPTY_GROUP', partitionError: 'NONE', status: 409, code: 'NON_EMPTY_GROUP' },
     { errorCode: 'GROUP_ID_NOT_FOUND', partitionError: 'NONE', status: 404, code: 'GROUP_ID_NOT_FOUND' },
-  ])('DELETE /v1/groups/{group}/offsets returns $status if OffsetDelete returns $errorCode and the partition error $partitionError', async ({
-    errorCode,
-    partitionError,
-    status,
-    code,
-  }) => {
-    const plain = backend.intercept!;
-    let deleteRequest: unknown;
-    backend.intercept = (sent) => {
-      if (sent.api !== 'OffsetDelete') return plain(sent);
-      deleteRequest = sent.request;
-      return { errorCode, topics: [{ name: 'orders', partitions: [{ partitionIndex: 1, errorCode: partitionError }] }] };
-    };
+  ])(
+    'DELETE /v1/groups/{group}/offsets returns $status if OffsetDelete returns $errorCode and the partition error $partitionError',
+    async ({ errorCode, partitionError, status, code }) => {
+      const plain = backend.intercept!;
+      let deleteRequest: unknown;
+      backend.intercept = (sent) => {
+        if (sent.api !== 'OffsetDelete') return plain(sent);
+        deleteRequest = sent.request;
+        return { errorCode, topics: [{ name: 'orders', partitions: [{ partitionIndex: 1, errorCode: partitionError }] }] };
+      };
 
-    const response = await send('DELETE', '/v1/groups/readers/offsets?topic=orders&partition=1');
+      const response = await send('DELETE', '/v1/groups/readers/offsets?topic=orders&partition=1');
 
-    expect([response.status, response.body['code']]).toEqual([status, code]);
-    expect(deleteRequest).toEqual({ groupId: 'readers', topics: [{ name: 'orders', partitions: [{ partitionIndex: 1 }] }] });
-  });
+      expect([response.status, response.body['code']]).toEqual([status, code]);
+      expect(deleteRequest).toEqual({ groupId: 'readers', topics: [{ name: 'orders', partitions: [{ partitionIndex: 1 }] }] });
+    },
+  );
 
   test('DELETE /v1/groups/{group}/offsets returns 400 if the topic parameter is missing, and 404 if the topic does not exist', async () => {
     expect((await send('DELETE', '/v1/groups/readers/offsets')).status).toBe(400);

@@ -154,38 +154,36 @@ describe('the leader epoch in read requests', () => {
     expect(backend.sent.map(epochOf)).toEqual([1, 1]);
   });
 
-  test.each([
-    'FENCED_LEADER_EPOCH',
-    'UNKNOWN_LEADER_EPOCH',
-    'NOT_LEADER_OR_FOLLOWER',
-  ])('a read is retried with the next leader if the old leader returns %s', async (name) => {
-    appendMessages('Hello');
-    backend.intercept = ({ to }) => {
-      if (to !== 1) return undefined;
-      if (backend.sent.length === 3) backend.moveLeader('test', 0, 2);
-      return emptyFetchResponse(name);
-    };
+  test.each(['FENCED_LEADER_EPOCH', 'UNKNOWN_LEADER_EPOCH', 'NOT_LEADER_OR_FOLLOWER'])(
+    'a read is retried with the next leader if the old leader returns %s',
+    async (name) => {
+      appendMessages('Hello');
+      backend.intercept = ({ to }) => {
+        if (to !== 1) return undefined;
+        if (backend.sent.length === 3) backend.moveLeader('test', 0, 2);
+        return emptyFetchResponse(name);
+      };
 
-    expect(await read(0n)).toBe('Hello');
-    expect(backend.sent.map(({ to }) => to)).toEqual([1, 1, 1, 2]);
-  });
+      expect(await read(0n)).toBe('Hello');
+      expect(backend.sent.map(({ to }) => to)).toEqual([1, 1, 1, 2]);
+    },
+  );
 });
 
 describe('retries of a failed read request', () => {
-  test.each([
-    'ECONNRESET',
-    'ETIMEDOUT',
-    'ECONNREFUSED',
-  ])('a read is retried with the new leader if the connection to the old leader fails with %s', async (code) => {
-    appendMessages('Hello');
-    world.after(1_500, () => backend.moveLeader('test', 0, 3));
-    backend.intercept = ({ to }) => {
-      if (to === 1) throw new NetworkError(code, code);
-    };
+  test.each(['ECONNRESET', 'ETIMEDOUT', 'ECONNREFUSED'])(
+    'a read is retried with the new leader if the connection to the old leader fails with %s',
+    async (code) => {
+      appendMessages('Hello');
+      world.after(1_500, () => backend.moveLeader('test', 0, 3));
+      backend.intercept = ({ to }) => {
+        if (to === 1) throw new NetworkError(code, code);
+      };
 
-    expect(await read(0n)).toBe('Hello');
-    expect(world.nowMs).toBeLessThan(1_700);
-  });
+      expect(await read(0n)).toBe('Hello');
+      expect(world.nowMs).toBeLessThan(1_700);
+    },
+  );
 
   test('a read is retried with the new leader if the old leader does not respond', async () => {
     appendMessages('Hello');

@@ -276,17 +276,14 @@ describe('POST /produce', () => {
     expect([response.statusCode, response.json().code]).toEqual([413, 'MESSAGE_TOO_LARGE']);
   });
 
-  test.each([
-    '',
-    'application/json',
-    'text/plain',
-    'application/x-www-form-urlencoded',
-    'application/octet-stream',
-  ])('POST /produce accepts JSON with the content type "%s"', async (contentType) => {
-    const headers: Record<string, string> = contentType === '' ? {} : { 'content-type': contentType };
+  test.each(['', 'application/json', 'text/plain', 'application/x-www-form-urlencoded', 'application/octet-stream'])(
+    'POST /produce accepts JSON with the content type "%s"',
+    async (contentType) => {
+      const headers: Record<string, string> = contentType === '' ? {} : { 'content-type': contentType };
 
-    expect((await post('/produce', '{"topic":"test","partition":0,"message":"x"}', headers)).body).toBe('{"offset":0}');
-  });
+      expect((await post('/produce', '{"topic":"test","partition":0,"message":"x"}', headers)).body).toBe('{"offset":0}');
+    },
+  );
 
   test.each([
     { text: '', content: 'an empty message' },
@@ -406,19 +403,18 @@ describe('POST /produce', () => {
     ]);
   });
 
-  test.each([
-    'ECONNRESET',
-    'ETIMEDOUT',
-    'EHOSTUNREACH',
-  ])('POST /produce returns 504 if the connection fails with %s on each attempt', async (code) => {
-    backend.intercept = () => {
-      throw new NetworkError(code, code);
-    };
+  test.each(['ECONNRESET', 'ETIMEDOUT', 'EHOSTUNREACH'])(
+    'POST /produce returns 504 if the connection fails with %s on each attempt',
+    async (code) => {
+      backend.intercept = () => {
+        throw new NetworkError(code, code);
+      };
 
-    const response = await post('/produce', { topic: 'test', partition: 1, message: 'x' });
+      const response = await post('/produce', { topic: 'test', partition: 1, message: 'x' });
 
-    expect([response.statusCode, response.json().code]).toEqual([504, 'OUTCOME_UNKNOWN']);
-  });
+      expect([response.statusCode, response.json().code]).toEqual([504, 'OUTCOME_UNKNOWN']);
+    },
+  );
 
   test.each([
     { name: 'REQUEST_TIMED_OUT', status: 504 },
@@ -503,16 +499,14 @@ describe('GET /consume', () => {
     ]);
   });
 
-  test.each([
-    '0',
-    '1',
-    '9007199254740993',
-    '9223372036854775807',
-  ])('GET /consume returns 204 at offset %s of an empty partition', async (offset) => {
-    const response = await consume(`topic=test&partition=1&offset=${offset}`);
+  test.each(['0', '1', '9007199254740993', '9223372036854775807'])(
+    'GET /consume returns 204 at offset %s of an empty partition',
+    async (offset) => {
+      const response = await consume(`topic=test&partition=1&offset=${offset}`);
 
-    expect([response.statusCode, response.body]).toEqual([204, '']);
-  });
+      expect([response.statusCode, response.body]).toEqual([204, '']);
+    },
+  );
 
   test.each([
     'topic=nope&partition=0&offset=0',

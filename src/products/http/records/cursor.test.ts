@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CursorWriter, checksumOf, decodeCursor, isCursor } from './cursor.ts';
 import type { TopicPositions } from './positions.ts';
@@ -21,8 +21,8 @@ const topic: fc.Arbitrary<TopicPositions> = fc.record({
   ),
 });
 
-test('a cursor contains the current positions in all partitions', () => {
-  fc.assert(
+test('a cursor contains the current positions in all partitions', async () => {
+  await fc.assert(
     fc.property(fc.array(topic, { minLength: 1, maxLength: 3 }), fc.array(fc.nat()), (topics, moves) => {
       const writer = new CursorWriter(topics);
       const positions = topics.flatMap(({ partitions }) => partitions);
@@ -65,7 +65,7 @@ test('a cursor fits into a header, even with the maximum number of partitions, l
   expect(cursor.length).toBeLessThan(12 * 1024);
 });
 
-test('an incomplete or modified cursor is rejected with status 400', () => {
+test('an incomplete or modified cursor is rejected with status 400', async () => {
   const cursor = new CursorWriter([
     { name: 'orders', id: 'AAAAAAAAAAAAAAAAAAAAAA', partitions: [{ partition: 0, offset: 7n, leaderEpoch: 0 }] },
   ]).current();
@@ -73,7 +73,7 @@ test('an incomplete or modified cursor is rejected with status 400', () => {
   for (let length = 3; length < cursor.length - 1; length++)
     expect(() => decodeCursor(cursor.slice(0, length)), cursor.slice(0, length)).toThrow('The cursor is invalid or incomplete');
   expect(() => decodeCursor(`zzzzzzzzzzzzz${cursor.slice(1)}`)).toThrow('The cursor is invalid or incomplete');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {
         decodeCursor(`7.${Buffer.from([1, ...bytes]).toString('base64url')}`);

@@ -112,7 +112,7 @@ function writeOffsets(target: Buffer, from: number, partitions: readonly Partiti
 /** Writes the leader epochs. Consecutive partitions with the same leader epoch share one entry. */
 function writeLeaderEpochs(target: Buffer, from: number, partitions: readonly PartitionPosition[]): number {
   let at = from;
-  for (let index = 0; index < partitions.length; ) {
+  for (let index = 0; index < partitions.length;) {
     const { leaderEpoch } = partitions[index]!;
     let count = 1;
     while (partitions[index + count]?.leaderEpoch === leaderEpoch) count++;
@@ -152,7 +152,7 @@ function readTopic(reader: VarintReader): CursorTopic {
     partitions.push({ partition: count > 0 ? index : (partition += reader.varint()), offset: 0n, leaderEpoch: -1 });
   let offset = 0n;
   for (const position of partitions) position.offset = offset += BigInt(reader.varlong());
-  for (let index = 0; index < partitions.length; ) {
+  for (let index = 0; index < partitions.length;) {
     const end = index + readCount(reader, reader.varint());
     const leaderEpoch = reader.varint();
     if (end === index || end > partitions.length || leaderEpoch < -1) throw invalidCursorError();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { type FakeCluster, recordReaderPrototype } from '#client/testing.ts';
 import type { RequestOf } from '#protocol';
@@ -83,7 +83,7 @@ test('pages reach all partitions, even if the first partition alone fills each f
   for (let partition = 0; partition < 5; partition++) append(partition, 100, { bytes: 6_000 });
   const partitions: number[] = [];
 
-  for (let url = `${path}?limit=1`; partitions.length < 5; ) {
+  for (let url = `${path}?limit=1`; partitions.length < 5;) {
     const page = await get(url);
     partitions.push(page.records[0]!.partition);
     url = page.next;
@@ -119,12 +119,12 @@ test('pages return each record once and in order, for any sizes of batches and p
     timestamp: fc.nat(5),
   });
   const shape = fc.tuple(fc.constantFrom(1, 3, 17, 90), fc.array(batch, { maxLength: 40, size: 'max' }), fc.integer({ min: 3, max: 40 }));
-  const property = fc.asyncProperty(shape, fc.constantFrom('', '&until=latest'), async ([partitions, batches, limit], until) => {
+  const property = fc.property(shape, fc.constantFrom('', '&until=latest'), async ([partitions, batches, limit], until) => {
     await start(partitions);
     for (const { partition, count, ...record } of batches) append(partition % partitions, count, record);
     const counts = Array<number>(partitions).fill(0);
 
-    for (let page = { next: `${path}?limit=${limit}${until}`, atEnd: false } as Page; !page.atEnd; ) {
+    for (let page = { next: `${path}?limit=${limit}${until}`, atEnd: false } as Page; !page.atEnd;) {
       page = await get(page.next);
       for (const { partition, offset } of page.records) expect(offset).toBe(counts[partition]!++);
     }

@@ -75,7 +75,7 @@ test.each(['', '&header=type:paid'])('a batch with many small records is decoded
   cluster.append('orders', 0, { records, compression: 'zstd' });
 
   const offsets: number[] = [];
-  for (let next = `/v1/topics/orders/records?limit=7000${filter}`, atEnd = false; !atEnd; ) {
+  for (let next = `/v1/topics/orders/records?limit=7000${filter}`, atEnd = false; !atEnd;) {
     const page = await get(next);
     offsets.push(...page.records.map(({ offset }) => offset));
     ({ next, atEnd } = page);

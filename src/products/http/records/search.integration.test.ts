@@ -36,29 +36,28 @@ test('a search returns the matching records that existed at its start, and then 
   expect(events.at(-1)).toMatchObject({ event: 'end', id: 'end' });
 });
 
-test.each([
-  'none',
-  'lz4',
-  'zstd',
-] as const)('a search finds exactly the matching records in batches with the compression %s', async (compression) => {
-  const values = Array.from({ length: 3_000 }, (_, index) =>
-    JSON.stringify({ n: index, city: index % 1_000 === 7 ? 'Wellington' : 'Lima' }),
-  );
-  // A single letter may be written as an escape sequence.
-  values.push('{"n":3000,"city":"W\\u0065llington"}', '{"n":3001,"city":"Berlin","note":"Wellington"}');
-  const records = values.map((value) => ({ value: Buffer.from(value), timestamp: 1n }));
-  for (let partition = 0; partition < 3; partition++) server.cluster.append('orders', partition, { records, compression });
-  const find = async (query: string) => {
-    const response = await fetch(`${server.url}${orders}?limit=1000&${query}`);
-    const { records: found } = (await response.json()) as { records: { partition: number; value: { n: number } }[] };
-    return found.filter(({ partition }) => partition === 1).map(({ value }) => value.n);
-  };
+test.each(['none', 'lz4', 'zstd'] as const)(
+  'a search finds exactly the matching records in batches with the compression %s',
+  async (compression) => {
+    const values = Array.from({ length: 3_000 }, (_, index) =>
+      JSON.stringify({ n: index, city: index % 1_000 === 7 ? 'Wellington' : 'Lima' }),
+    );
+    // A single letter may be written as an escape sequence.
+    values.push('{"n":3000,"city":"W\\u0065llington"}', '{"n":3001,"city":"Berlin","note":"Wellington"}');
+    const records = values.map((value) => ({ value: Buffer.from(value), timestamp: 1n }));
+    for (let partition = 0; partition < 3; partition++) server.cluster.append('orders', partition, { records, compression });
+    const find = async (query: string) => {
+      const response = await fetch(`${server.url}${orders}?limit=1000&${query}`);
+      const { records: found } = (await response.json()) as { records: { partition: number; value: { n: number } }[] };
+      return found.filter(({ partition }) => partition === 1).map(({ value }) => value.n);
+    };
 
-  expect(await find('where=$.city=Wellington')).toEqual([7, 1_007, 2_007, 3_000]);
-  expect(await find('contains=WELLINGTON')).toEqual([7, 1_007, 2_007, 3_000, 3_001]);
-  expect(await find('where=$.n=2345')).toEqual([2_345]);
-  expect(await find('where=$.n>=2998&where=$.city!=Berlin')).toEqual([2_998, 2_999, 3_000]);
-});
+    expect(await find('where=$.city=Wellington')).toEqual([7, 1_007, 2_007, 3_000]);
+    expect(await find('contains=WELLINGTON')).toEqual([7, 1_007, 2_007, 3_000, 3_001]);
+    expect(await find('where=$.n=2345')).toEqual([2_345]);
+    expect(await find('where=$.n>=2998&where=$.city!=Berlin')).toEqual([2_998, 2_999, 3_000]);
+  },
+);
 
 test('a search runs in a background thread, so the event loop decodes only batches that contain a match', async () => {
   const records = Array.from({ length: 500 }, (_, index) => ({ value: Buffer.from(JSON.stringify({ n: index })) }));

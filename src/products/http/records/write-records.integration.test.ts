@@ -240,20 +240,16 @@ describe('POST /v1/topics/{topic}/records', () => {
     },
     { what: 'a large body', body: 'x'.repeat(4 * 1024 * 1024 + 1), status: 413, message: 'larger than', hint: 'NDJSON' },
     { what: 'an invalid header parameter', body: 'x', type: 'text/plain', url: `${url}?header=a`, status: 400, message: 'name:value' },
-  ])('$what returns status $status, and nothing is written', async ({
-    body,
-    type = 'application/json',
-    status,
-    message,
-    hint = '',
-    ...options
-  }) => {
-    const response = await post(body, { ...options, headers: { 'content-type': type } });
+  ])(
+    '$what returns status $status, and nothing is written',
+    async ({ body, type = 'application/json', status, message, hint = '', ...options }) => {
+      const response = await post(body, { ...options, headers: { 'content-type': type } });
 
-    expect([response.status, response.body.detail]).toEqual([status, expect.stringContaining(message)]);
-    expect(response.body.hint).toContain(hint);
-    expect(written()).toEqual([]);
-  });
+      expect([response.status, response.body.detail]).toEqual([status, expect.stringContaining(message)]);
+      expect(response.body.hint).toContain(hint);
+      expect(written()).toEqual([]);
+    },
+  );
 
   test('if some records of an array cannot be written, the error has one result per record', async () => {
     backend.addTopic('many', 2);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { MemoryBudget } from '#transport';
 import { finishSteps } from '#util';
@@ -11,7 +11,7 @@ const arrayOf = (element: string, count: number) => `[${Array(count).fill(elemen
 
 test('a JSON body is parsed with the same result as JSON.parse', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.json({ maxDepth: 10, stringUnit: 'grapheme' }), async (text) => {
+    fc.property(fc.json({ maxDepth: 10, stringUnit: 'grapheme' }), async (text) => {
       expect(await bodyOf(text).json()).toEqual(JSON.parse(text));
     }),
   );
@@ -19,7 +19,7 @@ test('a JSON body is parsed with the same result as JSON.parse', async () => {
 
 test('random bytes are either parsed or rejected with status 400', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array(), async (bytes) => {
+    fc.property(fc.uint8Array(), async (bytes) => {
       await bodyOf(bytes)
         .json()
         .catch((error: unknown) => expect([error instanceof HttpProblem, (error as HttpProblem).status]).toEqual([true, 400]));

@@ -19,15 +19,12 @@ test.each([
   expect(pathPrefixOf({ 'x-forwarded-prefix': header })).toBe(expected);
 });
 
-test.each([
-  '/',
-  '/console',
-  '/console/',
-  '/console/groups/a%2Fb/',
-  '/docs/errors?a=/b',
-])('links on the page %s work behind a proxy that does not report its path prefix', (url) => {
-  expect(new URL(linkToRoot(url), `http://proxy/tools/kafka${url}`).pathname).toBe('/tools/kafka/');
-});
+test.each(['/', '/console', '/console/', '/console/groups/a%2Fb/', '/docs/errors?a=/b'])(
+  'links on the page %s work behind a proxy that does not report its path prefix',
+  (url) => {
+    expect(new URL(linkToRoot(url), `http://proxy/tools/kafka${url}`).pathname).toBe('/tools/kafka/');
+  },
+);
 
 describe('behind a proxy that replaces the Host header', () => {
   let listener: HttpListener;

@@ -106,18 +106,18 @@ test.each([
 test.each([
   { mode: 'navigate', challenge: 'Basic realm="kafka-lite-cluster", charset="UTF-8", Bearer' },
   { mode: 'cors', challenge: 'Bearer' },
-])("a browser is asked to show its login dialog for a URL that the user typed, but not for a script's request: $mode", async ({
-  mode,
-  challenge,
-}) => {
-  const port = await listen('SASL_PLAINTEXT');
-  // `fetch` in Node overwrites these headers.
-  const request = httpGet({ port, path: '/list-topics', headers: { 'sec-fetch-site': 'same-origin', 'sec-fetch-mode': mode } });
+])(
+  "a browser is asked to show its login dialog for a URL that the user typed, but not for a script's request: $mode",
+  async ({ mode, challenge }) => {
+    const port = await listen('SASL_PLAINTEXT');
+    // `fetch` in Node overwrites these headers.
+    const request = httpGet({ port, path: '/list-topics', headers: { 'sec-fetch-site': 'same-origin', 'sec-fetch-mode': mode } });
 
-  const [{ statusCode, headers }] = (await once(request, 'response')) as [IncomingMessage];
+    const [{ statusCode, headers }] = (await once(request, 'response')) as [IncomingMessage];
 
-  expect([statusCode, headers['www-authenticate']]).toEqual([401, challenge]);
-});
+    expect([statusCode, headers['www-authenticate']]).toEqual([401, challenge]);
+  },
+);
 
 test('health checks need no login', async () => {
   expect((await get('/healthz')).status).toBe(200);

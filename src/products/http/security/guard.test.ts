@@ -30,14 +30,12 @@ function get(url: string, headers: Record<string, string>) {
 }
 
 describe('HTTP requests from clients that are not browsers', () => {
-  test.each([
-    formContentType,
-    'text/plain',
-    'application/json',
-    'application/octet-stream',
-  ])('a client that is not a browser can send JSON with the content type %s', async (type) => {
-    expect((await postProduce({ 'content-type': type })).body).toBe('{"offset":0}');
-  });
+  test.each([formContentType, 'text/plain', 'application/json', 'application/octet-stream'])(
+    'a client that is not a browser can send JSON with the content type %s',
+    async (type) => {
+      expect((await postProduce({ 'content-type': type })).body).toBe('{"offset":0}');
+    },
+  );
 
   test('a client that is not a browser can omit the Content-Type header', async () => {
     expect((await postProduce({})).body).toBe('{"offset":0}');
@@ -276,17 +274,15 @@ describe('HTTP requests from same-origin web pages', () => {
     );
   });
 
-  test.each([
-    undefined,
-    formContentType,
-    'text/plain',
-    'application/jsonp',
-  ])('a produce request of a same-origin web page with the content type %s is rejected', async (type) => {
-    const response = await postProduce({ ...sameOrigin, ...(type !== undefined && { 'content-type': type }) });
+  test.each([undefined, formContentType, 'text/plain', 'application/jsonp'])(
+    'a produce request of a same-origin web page with the content type %s is rejected',
+    async (type) => {
+      const response = await postProduce({ ...sameOrigin, ...(type !== undefined && { 'content-type': type }) });
 
-    expect([response.statusCode, response.json().code]).toEqual([415, 'UNSUPPORTED_MEDIA_TYPE']);
-    expect(backend.sent).toEqual([]);
-  });
+      expect([response.statusCode, response.json().code]).toEqual([415, 'UNSUPPORTED_MEDIA_TYPE']);
+      expect(backend.sent).toEqual([]);
+    },
+  );
 
   test('a user can open GET routes from the address bar of a browser', async () => {
     expect((await get('/list-topics', { 'sec-fetch-site': 'none', 'sec-fetch-mode': 'navigate' })).statusCode).toBe(200);

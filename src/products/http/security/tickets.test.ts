@@ -44,17 +44,17 @@ test('a ticket issued by one broker can read its topics on another broker, with 
   expect(ticket).not.toContain('YTpi');
 });
 
-test.each([
-  '/v1/topics/payments/records?',
-  '/v1/records?topic=orders&topic=payments&',
-])('a ticket for orders cannot read %s', async (url) => {
-  const ticket = await broker().issue({ topics: ['orders'], authorization: 'Basic YTpi' }, now + minuteMs);
+test.each(['/v1/topics/payments/records?', '/v1/records?topic=orders&topic=payments&'])(
+  'a ticket for orders cannot read %s',
+  async (url) => {
+    const ticket = await broker().issue({ topics: ['orders'], authorization: 'Basic YTpi' }, now + minuteMs);
 
-  expect(await get(`${url}ticket=${ticket}`)).toMatchObject({
-    status: 403,
-    body: { message: 'The ticket is not valid for "payments".' },
-  });
-});
+    expect(await get(`${url}ticket=${ticket}`)).toMatchObject({
+      status: 403,
+      body: { message: 'The ticket is not valid for "payments".' },
+    });
+  },
+);
 
 test('a ticket does not reveal the offsets of groups', async () => {
   const url = `/v1/topics/orders/records?ticket=${await broker().issue({ topics: ['orders'], authorization: 'Basic YTpi' }, now + minuteMs)}`;

@@ -113,7 +113,7 @@ export class PipelinedRequests {
 
   #receive(bytes: Buffer, parse: (bytes: Buffer) => void): void {
     const socket = this.#socket;
-    for (let start = 0; start < bytes.length && !socket.destroyed && !this.#isMalformed; ) {
+    for (let start = 0; start < bytes.length && !socket.destroyed && !this.#isMalformed;) {
       const request = this.#lastRequest;
       const isBody = request?.complete === false;
       this.#isHeldBack = this.#waitsForTurn || this.#waiting.length > 0 || !(isBody || this.#hasRoom());

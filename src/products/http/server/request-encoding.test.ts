@@ -37,11 +37,11 @@ test.each([
   expect(response.headers['accept-encoding']).toBe('identity');
 });
 
-test.each([
-  '/list-topics?',
-  '/list-topics?name=a%20b%C3%BC',
-])('GET %s with valid percent-encoding and the Content-Encoding identity succeeds', async (url) => {
-  const response = await listener.inject({ method: 'GET', url, headers: { host, 'content-encoding': 'identity' } });
+test.each(['/list-topics?', '/list-topics?name=a%20b%C3%BC'])(
+  'GET %s with valid percent-encoding and the Content-Encoding identity succeeds',
+  async (url) => {
+    const response = await listener.inject({ method: 'GET', url, headers: { host, 'content-encoding': 'identity' } });
 
-  expect(response.body).toBe('{"topics":["test"]}');
-});
+    expect(response.body).toBe('{"topics":["test"]}');
+  },
+);

@@ -70,25 +70,27 @@ test.each([
   { reported: 'offsets and lags of each partition', maxSeries: 4, partitionSeries: 4, sums: 2, groups: 2 },
   { reported: 'only sums over all partitions', maxSeries: 3, partitionSeries: 0, sums: 2, groups: 2 },
   { reported: 'only the number of groups', maxSeries: 1, partitionSeries: 0, sums: 0, groups: 0 },
-])('with a limit of $maxSeries series, the metrics of 2 groups with 2 partitions each contain $reported', async ({
-  maxSeries,
-  partitionSeries,
-  sums,
-  groups,
-}) => {
-  const collector = groupCollector(createOrdersCluster(2));
-  const committed = [{ topic: 'orders', offset: 1n }];
-  const { scrape, seriesOf } = createScrape({ a: committed, b: committed }, { partitions: 2, maxSeries });
+])(
+  'with a limit of $maxSeries series, the metrics of 2 groups with 2 partitions each contain $reported',
+  async ({ maxSeries, partitionSeries, sums, groups }) => {
+    const collector = groupCollector(createOrdersCluster(2));
+    const committed = [{ topic: 'orders', offset: 1n }];
+    const { scrape, seriesOf } = createScrape({ a: committed, b: committed }, { partitions: 2, maxSeries });
 
-  await collector.collect(scrape);
+    await collector.collect(scrape);
 
-  const series = seriesOf(collector);
-  const count = (name: string) => series[`kafka_consumergroup_${name}`]?.length ?? 0;
-  expect([count('lag'), count('current_offset'), count('group_lag_seconds')]).toEqual([partitionSeries, partitionSeries, partitionSeries]);
-  expect([count('lag_sum'), count('current_offset_sum'), count('group_topic_sum_lag')]).toEqual([sums, sums, sums]);
-  expect([count('members'), count('group_max_lag_seconds')]).toEqual([groups, sums]);
-  expect(series['kafkalite_groups']).toEqual([{ labels: { state: 'Stable' }, value: 2 }]);
-});
+    const series = seriesOf(collector);
+    const count = (name: string) => series[`kafka_consumergroup_${name}`]?.length ?? 0;
+    expect([count('lag'), count('current_offset'), count('group_lag_seconds')]).toEqual([
+      partitionSeries,
+      partitionSeries,
+      partitionSeries,
+    ]);
+    expect([count('lag_sum'), count('current_offset_sum'), count('group_topic_sum_lag')]).toEqual([sums, sums, sums]);
+    expect([count('members'), count('group_max_lag_seconds')]).toEqual([groups, sums]);
+    expect(series['kafkalite_groups']).toEqual([{ labels: { state: 'Stable' }, value: 2 }]);
+  },
+);
 
 test('if partition leaders do not respond, a metrics scrape ends after 4 s and still reports committed offsets', async () => {
   const world = new SimulatedWorld({ seed: 1 });

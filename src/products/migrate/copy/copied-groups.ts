@@ -124,7 +124,7 @@ export class CopiedGroups {
     const wanted = await countRecords(this.#options.source, { partition, from: source, until: end.source });
     // Extend the range backwards until it has enough records. It may have fewer records than offsets, because transaction markers have
     // offsets too.
-    for (let from = end.target - BigInt(wanted); ; ) {
+    for (let from = end.target - BigInt(wanted); ;) {
       const start = from < 0n ? 0n : from;
       const range = { partition, from: start, until: end.target };
       const found = await countRecords(this.#options.target, range);

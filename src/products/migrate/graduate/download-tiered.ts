@@ -106,7 +106,7 @@ function measureNeeds(downloads: readonly Download[]): Map<string, number> {
 async function downloadPartition(disk: Disk, point: RestorePoint, download: Download, onWritten: (bytes: number) => void): Promise<void> {
   const starts = new Map<TieredPartition['replicas'][number], bigint>();
   for (const replica of download.replicas) starts.set(replica, await forgetLogStart(disk, replica));
-  for (let endOffset = [...starts.values()].reduce(maxOffset); endOffset > download.startOffset; ) {
+  for (let endOffset = [...starts.values()].reduce(maxOffset); endOffset > download.startOffset;) {
     const logs = download.replicas.filter((replica) => starts.get(replica)! >= endOffset);
     const lowerStarts = [...starts.values()].filter((start) => start < endOffset);
     const startOffset = [download.startOffset, ...lowerStarts].reduce(maxOffset, findSegmentStart(download, endOffset));

@@ -38,20 +38,20 @@ test('a listener that accepts only tokens still accepts no passwords after its s
   expect(findTokenOnlySettings(convert({ [name]: 'OAUTHBEARER' }).settings)).toEqual([name]);
 });
 
-test.each([
-  'required',
-  'required ',
-])('an SSL listener with ssl.client.auth="%s" still requires certificates after adopt has changed it to SASL_SSL', (text) => {
-  const own = new Map([
-    ['ssl.client.auth', text],
-    ['listener.name.clients.ssl.client.auth', 'none'],
-  ]);
+test.each(['required', 'required '])(
+  'an SSL listener with ssl.client.auth="%s" still requires certificates after adopt has changed it to SASL_SSL',
+  (text) => {
+    const own = new Map([
+      ['ssl.client.auth', text],
+      ['listener.name.clients.ssl.client.auth', 'none'],
+    ]);
 
-  const { settings, removed } = securityAfterAdopt(own, endpoints[1]!, 'SASL_SSL');
+    const { settings, removed } = securityAfterAdopt(own, endpoints[1]!, 'SASL_SSL');
 
-  expect(settings.get('listener.name.sasl_ssl.ssl.client.auth')).toBe('required');
-  expect(removed).toEqual(['listener.name.clients.ssl.client.auth']);
-});
+    expect(settings.get('listener.name.sasl_ssl.ssl.client.auth')).toBe('required');
+    expect(removed).toEqual(['listener.name.clients.ssl.client.auth']);
+  },
+);
 
 test.each([
   { hosts: ['10.0.0.1'], host: '10.0.0.1' },

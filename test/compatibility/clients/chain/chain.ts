@@ -236,7 +236,7 @@ export class CopyChain {
 
   /** Waits for `ms` milliseconds, or until the test run ends. @returns false if it has ended */
   async #wait(ms: number): Promise<boolean> {
-    for (const end = performance.now() + ms; !this.#isOver && performance.now() < end; ) await sleep(100);
+    for (const end = performance.now() + ms; !this.#isOver && performance.now() < end;) await sleep(100);
     return !this.#isOver;
   }
 }

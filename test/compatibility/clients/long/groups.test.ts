@@ -97,20 +97,19 @@ describe.each(Object.entries(memberPrograms))('consumer groups of clients for %s
     }
   }
 
-  test.each(
-    programs.map(({ client }, index) => ({ client, index })),
-  )('G1, G3, G9: group members with $client read all records, lose no record below a committed offset, and never share a partition', ({
-    index,
-  }) => {
-    const { events, values } = clientGroups[index]!;
+  test.each(programs.map(({ client }, index) => ({ client, index })))(
+    'G1, G3, G9: group members with $client read all records, lose no record below a committed offset, and never share a partition',
+    ({ index }) => {
+      const { events, values } = clientGroups[index]!;
 
-    expect(findUndeliveredValues(events, values)).toEqual([]);
-    if (!programs[index]!.isLate) expect(findPartitionsWithTwoOwners(events)).toEqual([]);
-    expect(findCommitsAboveUnreadRecords(events)).toEqual([]);
-    if (!programs[index]!.isLate) expect(findStartsBelowCommittedOffset(events)).toEqual([]);
-    if (!programs[index]!.isStale) expect(findDecreasingCommits(events, observerName)).toEqual([]);
-    // Check that there were enough events, because the checks above also pass without any event.
-    expect(events.filter(({ type }) => type === 'committed').length).toBeGreaterThan(partitions * 3);
-    expect(new Set(events.flatMap((event) => (event.type === 'record' ? [event.member] : []))).size).toBeGreaterThanOrEqual(3);
-  });
+      expect(findUndeliveredValues(events, values)).toEqual([]);
+      if (!programs[index]!.isLate) expect(findPartitionsWithTwoOwners(events)).toEqual([]);
+      expect(findCommitsAboveUnreadRecords(events)).toEqual([]);
+      if (!programs[index]!.isLate) expect(findStartsBelowCommittedOffset(events)).toEqual([]);
+      if (!programs[index]!.isStale) expect(findDecreasingCommits(events, observerName)).toEqual([]);
+      // Check that there were enough events, because the checks above also pass without any event.
+      expect(events.filter(({ type }) => type === 'committed').length).toBeGreaterThan(partitions * 3);
+      expect(new Set(events.flatMap((event) => (event.type === 'record' ? [event.member] : []))).size).toBeGreaterThanOrEqual(3);
+    },
+  );
 });

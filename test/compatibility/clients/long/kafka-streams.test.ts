@@ -64,69 +64,70 @@ describe.runIf(wordCount !== undefined)('Kafka Streams with exactly_once_v2', ()
     return counts;
   }
 
-  test.each([
-    'classic',
-    'streams',
-  ])('a Kafka Streams program with the protocol %s counts each word exactly once while an instance and each broker are killed (T1, T9)', {
-    timeout: 300_000,
-  }, async (protocol) => {
-    const source = await cluster.createTopic(`${protocol}-lines`, partitions);
-    const target = await cluster.createTopic(`${protocol}-counts`, partitions);
-    const kafka = new kafkajs.Kafka({
-      brokers: cluster.bootstrap.split(','),
-      logLevel: kafkajs.logLevel.NOTHING,
-      retry: { retries: 30, maxRetryTime: 500 },
-    });
-    const producer = kafka.producer({ createPartitioner: kafkajs.Partitioners.DefaultPartitioner });
-    await producer.connect();
-    let written = 0;
-    const feed = async (forMs: number) => {
-      for (const end = performance.now() + forMs; performance.now() < end; await sleep(100)) {
-        const messages = Array.from({ length: 30 }, (_, i) => ({ partition: i % partitions, value: lineOf(written + i) }));
-        await producer.send({ topic: source, messages, acks: -1 });
-        written += messages.length;
-      }
-    };
-
-    const [first, second] = [start(`${protocol}-words`, source, target, protocol), start(`${protocol}-words`, source, target, protocol)];
-    await until(async () => first.printed().includes('RUNNING') && second.printed().includes('RUNNING'), {
-      forMs: 120_000,
-      details: () => first.printed(),
-    });
-    await feed(2000);
-    for (const id of cluster.brokers?.ids ?? []) {
-      await cluster.brokers!.kill(id);
-      await feed(3000);
-      cluster.brokers!.startBroker(id);
-      await cluster.brokers!.waitUntilReady([id]);
-      await feed(1000);
-    }
-    second.kill('SIGKILL');
-    await feed(3000);
-    await producer.disconnect();
-
-    // Count the words in the source topic, because the producer may have written some records twice after a request timeout.
-    const expected = new Map<string, number>();
-    for (let partition = 0; partition < partitions; partition++)
-      for await (const { value } of reader.records(source, partition))
-        for (const word of String(value).split(' ')) expected.set(word, (expected.get(word) ?? 0) + 1);
-    let found = new Map<string, number[]>();
-    const isCounted = async () => {
-      found = await readCounts(target).catch(async () => {
-        await reader.refresh(); // a partition has a new leader
-        return found;
+  test.each(['classic', 'streams'])(
+    'a Kafka Streams program with the protocol %s counts each word exactly once while an instance and each broker are killed (T1, T9)',
+    {
+      timeout: 300_000,
+    },
+    async (protocol) => {
+      const source = await cluster.createTopic(`${protocol}-lines`, partitions);
+      const target = await cluster.createTopic(`${protocol}-counts`, partitions);
+      const kafka = new kafkajs.Kafka({
+        brokers: cluster.bootstrap.split(','),
+        logLevel: kafkajs.logLevel.NOTHING,
+        retry: { retries: 30, maxRetryTime: 500 },
       });
-      return [...expected].every(([word, count]) => found.get(word)?.at(-1) === count);
-    };
-    const details = () =>
-      `${JSON.stringify([...expected].map(([word, count]) => [word, count, found.get(word)?.at(-1)]))}\n${first.printed().slice(-3000)}`;
-    await until(isCounted, { forMs: 90_000, details });
-    first.stdin!.end();
-    await once(first, 'exit');
+      const producer = kafka.producer({ createPartitioner: kafkajs.Partitioners.DefaultPartitioner });
+      await producer.connect();
+      let written = 0;
+      const feed = async (forMs: number) => {
+        for (const end = performance.now() + forMs; performance.now() < end; await sleep(100)) {
+          const messages = Array.from({ length: 30 }, (_, i) => ({ partition: i % partitions, value: lineOf(written + i) }));
+          await producer.send({ topic: source, messages, acks: -1 });
+          written += messages.length;
+        }
+      };
 
-    expect(written).toBeGreaterThan(300);
-    found = await readCounts(target);
-    // The program writes a new count for every word that it reads. Check that it has written each count exactly once.
-    for (const [word, count] of expected) expect(found.get(word), word).toEqual(Array.from({ length: count }, (_, i) => i + 1));
-  });
+      const [first, second] = [start(`${protocol}-words`, source, target, protocol), start(`${protocol}-words`, source, target, protocol)];
+      await until(async () => first.printed().includes('RUNNING') && second.printed().includes('RUNNING'), {
+        forMs: 120_000,
+        details: () => first.printed(),
+      });
+      await feed(2000);
+      for (const id of cluster.brokers?.ids ?? []) {
+        await cluster.brokers!.kill(id);
+        await feed(3000);
+        cluster.brokers!.startBroker(id);
+        await cluster.brokers!.waitUntilReady([id]);
+        await feed(1000);
+      }
+      second.kill('SIGKILL');
+      await feed(3000);
+      await producer.disconnect();
+
+      // Count the words in the source topic, because the producer may have written some records twice after a request timeout.
+      const expected = new Map<string, number>();
+      for (let partition = 0; partition < partitions; partition++)
+        for await (const { value } of reader.records(source, partition))
+          for (const word of String(value).split(' ')) expected.set(word, (expected.get(word) ?? 0) + 1);
+      let found = new Map<string, number[]>();
+      const isCounted = async () => {
+        found = await readCounts(target).catch(async () => {
+          await reader.refresh(); // a partition has a new leader
+          return found;
+        });
+        return [...expected].every(([word, count]) => found.get(word)?.at(-1) === count);
+      };
+      const details = () =>
+        `${JSON.stringify([...expected].map(([word, count]) => [word, count, found.get(word)?.at(-1)]))}\n${first.printed().slice(-3000)}`;
+      await until(isCounted, { forMs: 90_000, details });
+      first.stdin!.end();
+      await once(first, 'exit');
+
+      expect(written).toBeGreaterThan(300);
+      found = await readCounts(target);
+      // The program writes a new count for every word that it reads. Check that it has written each count exactly once.
+      for (const [word, count] of expected) expect(found.get(word), word).toEqual(Array.from({ length: count }, (_, i) => i + 1));
+    },
+  );
 });

@@ -76,28 +76,32 @@ describe('transactions of clients in other languages', () => {
     return found!;
   }
 
-  test.for(transactionalPrograms)('$client transactions are committed, aborted, fenced, and time out as in Apache Kafka (T1, T2, T4, T7)', {
-    timeout: 120_000,
-  }, async (program) => {
-    const topic = await cluster.createTopic(`${program.client}-ends`, partitions);
+  test.for(transactionalPrograms)(
+    '$client transactions are committed, aborted, fenced, and time out as in Apache Kafka (T1, T2, T4, T7)',
+    {
+      timeout: 120_000,
+    },
+    async (program) => {
+      const topic = await cluster.createTopic(`${program.client}-ends`, partitions);
 
-    const first = await start(program, topic, topic, 20_000);
-    for (let i = 0; i < 10; i++) await first.runCommands(...open(`${i}`), i % 3 === 2 ? 'abort' : 'commit');
-    await first.runCommands(...open('left-open'));
-    const second = await start(program, topic, topic, 20_000);
-    await second.runCommands(...open('successor'), 'commit');
-    const fenced = await first.sendCommand('commit');
-    const slow = await start(program, topic, `${topic}-slow`, 2000);
-    // On a busy machine the transaction may time out before all records are sent.
-    for (const command of open('slow')) await slow.sendCommand(command);
-    const found = await whenStable(topic);
-    const late = await slow.sendCommand('commit');
+      const first = await start(program, topic, topic, 20_000);
+      for (let i = 0; i < 10; i++) await first.runCommands(...open(`${i}`), i % 3 === 2 ? 'abort' : 'commit');
+      await first.runCommands(...open('left-open'));
+      const second = await start(program, topic, topic, 20_000);
+      await second.runCommands(...open('successor'), 'commit');
+      const fenced = await first.sendCommand('commit');
+      const slow = await start(program, topic, `${topic}-slow`, 2000);
+      // On a busy machine the transaction may time out before all records are sent.
+      for (const command of open('slow')) await slow.sendCommand(command);
+      const found = await whenStable(topic);
+      const late = await slow.sendCommand('commit');
 
-    expect(fenced).toMatch(/^failed/);
-    expect(late).toMatch(/^failed/);
-    expect(found).toEqual(Array(partitions).fill([0, 1, 3, 4, 6, 7, 9].map(String).concat('successor')));
-    expect(await whenStable(topic)).toEqual(found);
-  });
+      expect(fenced).toMatch(/^failed/);
+      expect(late).toMatch(/^failed/);
+      expect(found).toEqual(Array(partitions).fill([0, 1, 3, 4, 6, 7, 9].map(String).concat('successor')));
+      expect(await whenStable(topic)).toEqual(found);
+    },
+  );
 
   test('all clients copy each record exactly once while copiers, leaders and coordinators are killed (T1, T2, T6, T9)', {
     timeout: 300_000,

@@ -81,7 +81,7 @@ async function run(programs: readonly Program[]): Promise<boolean> {
     for (const each of processes) each.start();
     const started = performance.now();
     await waitUntilCopied(input, pipelines, 1);
-    for (let done = 0; done < restarts && processes.flatMap(fatalErrorsOf).length === 0; ) {
+    for (let done = 0; done < restarts && processes.flatMap(fatalErrorsOf).length === 0;) {
       for (const id of brokers.ids) {
         await restart(brokers, id);
         // Wait for new records, so that each restart meets pipelines that are at work.
@@ -117,7 +117,7 @@ async function restart(brokers: BrokerProcesses, id: number): Promise<void> {
 
 /** Waits until each pipeline has copied this many records. With 'all', the input must also have stopped growing. */
 async function waitUntilCopied(input: TopicReader, pipelines: readonly Pipeline[], count: number | 'all'): Promise<void> {
-  for (const deadline = performance.now() + stuckMs; ; ) {
+  for (const deadline = performance.now() + stuckMs; ;) {
     const before = input.count;
     await sleep(count === 'all' ? 1000 : 200);
     await Promise.all([input, ...pipelines.map(({ output }) => output)].map((reader) => reader.read()));

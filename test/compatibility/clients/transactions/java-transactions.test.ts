@@ -50,7 +50,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("transactions with Apache Ka
     for (let partition = 0; partition < 3; partition++) {
       found += await countCommitted('paid', partition);
       let previous: RecordBatch | undefined;
-      for (let batches = await reader.fetchBatches('paid', partition, 0n); batches.length > 0; ) {
+      for (let batches = await reader.fetchBatches('paid', partition, 0n); batches.length > 0;) {
         for (const batch of batches) {
           // A marker has the epoch of the next transaction.
           if (batch.isControl) expect(batch.producerEpoch).toBeGreaterThan(previous!.producerEpoch);

@@ -16,9 +16,13 @@ beforeAll(async () => {
 afterAll(() => cluster?.close());
 
 describe.each(servers)('on %s', (server) => {
-  test.each(revocations)('no operation writes or delivers a record after access is revoked: %s', async (revocation) => {
-    expect(await cluster.findViolations(server, revocation)).toEqual([]);
-  }, 90_000);
+  test.each(revocations)(
+    'no operation writes or delivers a record after access is revoked: %s',
+    async (revocation) => {
+      expect(await cluster.findViolations(server, revocation)).toEqual([]);
+    },
+    90_000,
+  );
 });
 
 test('open connections stop working when their client certificate expires', async () => {

@@ -108,7 +108,8 @@ describe.runIf(process.platform === 'linux')('a connection without a login retai
   test('before its first byte', () => expectCharged('silence', () => connectPlain(ports.TLS)));
 
   test.each([2_000, 32_000])('in a TLS ClientHello of %i bytes', (length) =>
-    expectCharged(`ClientHello of ${length} bytes`, () => connectPlain(ports.TLS), unfinishedClientHello(length)));
+    expectCharged(`ClientHello of ${length} bytes`, () => connectPlain(ports.TLS), unfinishedClientHello(length)),
+  );
 
   test('a larger ClientHello closes the connection', async () => {
     const socket = await connectPlain(ports.TLS);
@@ -164,7 +165,8 @@ describe.runIf(process.platform === 'linux')('a connection without a login retai
     { listener: 'TOKENS', maxBytes: 65_536 },
   ] as const)('on the listener $listener', ({ listener, maxBytes }) => {
     test.each(Object.entries(kafkaInputs(maxBytes)))('in SASL: %s', (name, input) =>
-      expectCharged(`${listener}, SASL, ${name}`, () => connectTls(ports[listener]), input));
+      expectCharged(`${listener}, SASL, ${name}`, () => connectTls(ports[listener]), input),
+    );
   });
 
   describe.each([

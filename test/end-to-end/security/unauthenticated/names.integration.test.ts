@@ -141,7 +141,8 @@ describe.runIf(process.platform === 'linux')(
       tls.connect({ port: ports.CERTIFICATES, secureContext, rejectUnauthorized: false, ...options });
 
     test.each(Object.keys(inputs))('with %s', (kind) =>
-      expectOnlyNamesKept(kind, (name, from) => send(connect(from), inputs[kind]!(name))));
+      expectOnlyNamesKept(kind, (name, from) => send(connect(from), inputs[kind]!(name))),
+    );
 
     test('with a TLS server name', () => {
       // Fill the ClientHello with names of protocols.

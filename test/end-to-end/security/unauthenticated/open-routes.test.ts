@@ -56,17 +56,16 @@ test('exactly the open routes work without a login', async () => {
   );
 });
 
-test.each([
-  ...Object.keys(openRoutes),
-  '/console/assets/zebra',
-  '/zebra%',
-])('the response to %s repeats nothing of the request', async (path) => {
-  const headers = { accept: 'text/html', 'x-forwarded-host': 'zebra', 'x-forwarded-prefix': '/zebra', cookie: 'zebra' };
+test.each([...Object.keys(openRoutes), '/console/assets/zebra', '/zebra%'])(
+  'the response to %s repeats nothing of the request',
+  async (path) => {
+    const headers = { accept: 'text/html', 'x-forwarded-host': 'zebra', 'x-forwarded-prefix': '/zebra', cookie: 'zebra' };
 
-  const response = await fetch(`${url}${pathOf(path)}?zebra=zebra`, { headers, redirect: 'manual' });
+    const response = await fetch(`${url}${pathOf(path)}?zebra=zebra`, { headers, redirect: 'manual' });
 
-  expect(`${[...response.headers]} ${await response.text()}`).not.toContain('zebra');
-});
+    expect(`${[...response.headers]} ${await response.text()}`).not.toContain('zebra');
+  },
+);
 
 test('a probe names topics only after a login', async () => {
   const read = async (headers = {}) => (await fetch(`${url}/readyz/safe-to-stop`, { headers })).text();

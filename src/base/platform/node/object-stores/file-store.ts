@@ -88,7 +88,7 @@ export class FileObjectStore implements ObjectStore {
         const { size } = await file.stat();
         const { position, length } = range ?? { position: 0, length: size };
         const bytes = Buffer.allocUnsafe(Math.max(0, Math.min(length, size - position)));
-        for (let filled = 0; filled < bytes.length; ) {
+        for (let filled = 0; filled < bytes.length;) {
           const { bytesRead } = await file.read(bytes, filled, bytes.length - filled, position + filled);
           if (bytesRead === 0) throw this.#error('unavailable', name, 'was truncated during the read');
           filled += bytesRead;
@@ -102,7 +102,7 @@ export class FileObjectStore implements ObjectStore {
 
   async *list(folder: string, { after = '', limit = Number.POSITIVE_INFINITY } = {}): AsyncIterable<StoredObject> {
     const names = (await this.#request('list', folder, 0, () => this.#findNames(folder))).filter((name) => name > after).sort();
-    for (let next = 0, left = limit; next < names.length && left > 0; ) {
+    for (let next = 0, left = limit; next < names.length && left > 0;) {
       const page = names.slice(next, next + Math.min(left, namesPerPage));
       const objects = await this.#request('list', folder, 0, () => this.#measure(page));
       next += page.length;

@@ -34,14 +34,12 @@ test.each([
   { url: 's3://name', variables: { AWS_ENDPOINT_URL: 'http://c' }, profile: { endpoint_url: 'http://a' }, bucketUrl: 'http://c/name' },
   { url: 's3://name', variables: { AWS_ENDPOINT_URL: 'http://c', AWS_ENDPOINT_URL_S3: 'http://d' }, bucketUrl: 'http://d/name' },
   { url: 's3://name?endpoint=http://e:9000/s3/', variables: { AWS_ENDPOINT_URL_S3: 'http://d' }, bucketUrl: 'http://e:9000/s3/name' },
-])('the URL $url, with the variables $variables and the profile $profile, resolves to $bucketUrl', ({
-  url,
-  variables = {},
-  profile = {},
-  ...expected
-}) => {
-  expect(parseS3Address(url, variables, new Map(Object.entries<string>(profile as Record<string, string>)))).toMatchObject(expected);
-});
+])(
+  'the URL $url, with the variables $variables and the profile $profile, resolves to $bucketUrl',
+  ({ url, variables = {}, profile = {}, ...expected }) => {
+    expect(parseS3Address(url, variables, new Map(Object.entries<string>(profile as Record<string, string>)))).toMatchObject(expected);
+  },
+);
 
 test.each([
   ['s3://id:hunter2@name/p', 'must not contain credentials'],
@@ -184,20 +182,20 @@ test.each([
   await expect(Array.fromAsync(store.list('a/'))).rejects.toThrow(problem);
 });
 
-test.each([
-  true,
-  false,
-])('uploads have a checksum, and a test upload with a wrong checksum detects whether the server verifies it (%s)', async (checks) => {
-  const { store, requests } = await storeAt((response, { headers, body }) =>
-    checks && headers['content-md5'] !== createHash('md5').update(body).digest('base64')
-      ? response.writeHead(400).end('<Error><Code>BadDigest</Code></Error>')
-      : response.end(),
-  );
+test.each([true, false])(
+  'uploads have a checksum, and a test upload with a wrong checksum detects whether the server verifies it (%s)',
+  async (checks) => {
+    const { store, requests } = await storeAt((response, { headers, body }) =>
+      checks && headers['content-md5'] !== createHash('md5').update(body).digest('base64')
+        ? response.writeHead(400).end('<Error><Code>BadDigest</Code></Error>')
+        : response.end(),
+    );
 
-  await store.put('packs/a', [Buffer.alloc(1_500_000, 'a'), ...content]);
+    await store.put('packs/a', [Buffer.alloc(1_500_000, 'a'), ...content]);
 
-  expect([await store.rejectsDamagedUploads('probes/a'), requests.length]).toEqual([checks, 2]);
-});
+    expect([await store.rejectsDamagedUploads('probes/a'), requests.length]).toEqual([checks, 2]);
+  },
+);
 
 test('a store that refuses path style gets the name of the bucket in the host name from then on', async () => {
   const { url, requests } = await fakeEndpoint((response, { headers }) =>

@@ -1,4 +1,4 @@
-import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
+import { constants, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics } from 'node:v8';
 import { fastGrowthPercent, setV8Flag, v8Flags } from './heap-flags.ts';
 import { clearTimeout, setTimeout } from './real-timers.ts';
@@ -45,7 +45,7 @@ export function limitHeapGrowth(rareMs = defaultRareMs): void {
     [lastMinorAt, mayYoungGrow] = [time, mayGrow];
   };
   new PerformanceObserver((entries) => {
-    for (const { detail, startTime } of entries.getEntries() as readonly { detail?: NodeGCPerformanceDetail; startTime: number }[]) {
+    for (const { detail, startTime } of entries.getEntries() as readonly { detail?: { kind: number }; startTime: number }[]) {
       if (detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR) afterMajor();
       else if (detail?.kind === constants.NODE_PERFORMANCE_GC_MINOR) afterMinor(startTime);
     }

@@ -1,4 +1,4 @@
-import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
+import { constants, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import { setV8Flag, v8Flags } from './heap-flags.ts';
 import { setInterval } from './real-timers.ts';
@@ -23,7 +23,7 @@ export function releaseIdleMemory(intervalMs = defaultIntervalMs): void {
   let idleFor = 0;
   let idleUntilRelease = 1;
   const collections = new PerformanceObserver((entries) => {
-    const kinds = (entries.getEntries() as readonly { detail?: NodeGCPerformanceDetail }[]).map(({ detail }) => detail?.kind);
+    const kinds = (entries.getEntries() as readonly { detail?: { kind: number } }[]).map(({ detail }) => detail?.kind);
     if (!kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) return;
     collections.disconnect();
     // The major garbage collection is done. Reset the flags, or a busy broker would collect garbage all the time.

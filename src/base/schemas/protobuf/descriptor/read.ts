@@ -62,7 +62,7 @@ class Fields {
     const integers: number[] = [];
     for (const value of this.values.get(number) ?? []) {
       if (typeof value === 'number') integers.push(value);
-      else for (const reader = new Reader(value); reader.at < reader.end; ) integers.push(reader.varint());
+      else for (const reader = new Reader(value); reader.at < reader.end;) integers.push(reader.varint());
     }
     return integers;
   }

@@ -29,7 +29,7 @@ export function unescapeBytes(source: Buffer): Buffer | undefined {
   const text = source.toString('latin1');
   const bytes = Buffer.alloc(source.length);
   let length = 0;
-  for (let at = 0; at < source.length; ) {
+  for (let at = 0; at < source.length;) {
     const byte = source[at++]!;
     const simple = byte === backslash ? escapedBytes.get(text[at]!) : byte;
     if (simple !== undefined) {

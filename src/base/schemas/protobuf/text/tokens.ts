@@ -114,7 +114,7 @@ export class Tokens {
 
   #skipSpace(start: number): number {
     const text = this.#text;
-    for (let at = start; ; ) {
+    for (let at = start; ;) {
       const code = text.charCodeAt(at);
       if (code === 0x20 || (code >= 0x09 && code <= 0x0d) || code === 0xfeff) at++;
       else if (code !== 0x2f) return at;

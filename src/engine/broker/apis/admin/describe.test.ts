@@ -57,14 +57,14 @@ describe('DescribeCluster', () => {
   test.each([
     { endpointType: 2, expected: 'MISMATCHED_ENDPOINT_TYPE' },
     { endpointType: 3, expected: 'UNSUPPORTED_ENDPOINT_TYPE' },
-  ])('DescribeCluster for endpoint type $endpointType returns $expected on a node that is only a broker', async ({
-    endpointType,
-    expected,
-  }) => {
-    const broker = await TestBroker.start({ properties: { 'process.roles': 'broker' } });
+  ])(
+    'DescribeCluster for endpoint type $endpointType returns $expected on a node that is only a broker',
+    async ({ endpointType, expected }) => {
+      const broker = await TestBroker.start({ properties: { 'process.roles': 'broker' } });
 
-    expect((await broker.send(describeCluster, 1, { includeClusterAuthorizedOperations: false, endpointType })).errorCode).toBe(expected);
-  });
+      expect((await broker.send(describeCluster, 1, { includeClusterAuthorizedOperations: false, endpointType })).errorCode).toBe(expected);
+    },
+  );
 });
 
 describe('DescribeTopicPartitions', () => {
@@ -133,17 +133,18 @@ describe('DescribeTopicPartitions', () => {
       expected: ['c-0'],
       because: 'partition b-99 does not exist',
     },
-  ])('DescribeTopicPartitions with limit $responsePartitionLimit and cursor $cursor returns $expected: $because', async ({
-    responsePartitionLimit,
-    cursor,
-    expected,
-  }) => {
-    const broker = await withThree();
+  ])(
+    'DescribeTopicPartitions with limit $responsePartitionLimit and cursor $cursor returns $expected: $because',
+    async ({ responsePartitionLimit, cursor, expected }) => {
+      const broker = await withThree();
 
-    const { topics } = await broker.send(describeTopicPartitions, 0, { topics: [], responsePartitionLimit, cursor });
+      const { topics } = await broker.send(describeTopicPartitions, 0, { topics: [], responsePartitionLimit, cursor });
 
-    expect(topics.flatMap(({ name, partitions }) => partitions.map(({ partitionIndex }) => `${name}-${partitionIndex}`))).toEqual(expected);
-  });
+      expect(topics.flatMap(({ name, partitions }) => partitions.map(({ partitionIndex }) => `${name}-${partitionIndex}`))).toEqual(
+        expected,
+      );
+    },
+  );
 
   test('DescribeTopicPartitions rejects a cursor with a negative partition index', async () => {
     const broker = await withThree();

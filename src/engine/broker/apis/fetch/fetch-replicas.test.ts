@@ -336,51 +336,51 @@ describe('OffsetForLeaderEpoch', () => {
     expect(response.topics[0]!.partitions[0]).toMatchObject({ errorCode: 'NONE', endOffset: 2n });
   });
 
-  test.each([
-    2, 3, 4,
-  ])('OffsetForLeaderEpoch v%i returns the end offset of the requested epoch, or else of the closest earlier epoch', async (version) => {
-    const broker = await TestBroker.start();
-    await broker.createTopic('orders', ordersId);
-    await broker.appendCommitted(buildBatch(['a', 'b']));
-    broker.commitMetadata(newLeaderRecord(ordersId, 0, 1));
-    await broker.waitUntilApplied();
-    await broker.appendCommitted(buildBatch(['c']));
-    const ends = [];
+  test.each([2, 3, 4])(
+    'OffsetForLeaderEpoch v%i returns the end offset of the requested epoch, or else of the closest earlier epoch',
+    async (version) => {
+      const broker = await TestBroker.start();
+      await broker.createTopic('orders', ordersId);
+      await broker.appendCommitted(buildBatch(['a', 'b']));
+      broker.commitMetadata(newLeaderRecord(ordersId, 0, 1));
+      await broker.waitUntilApplied();
+      await broker.appendCommitted(buildBatch(['c']));
+      const ends = [];
 
-    for (const leaderEpoch of [0, 1, 2]) {
-      const response = await broker.send(offsetForLeaderEpoch, version, {
-        ...(version >= 3 ? { replicaId: -1 } : {}),
-        topics: [{ topic: 'orders', partitions: [{ partition: 0, currentLeaderEpoch: 1, leaderEpoch }] }],
-      });
-      const { errorCode, leaderEpoch: epoch, endOffset } = response.topics[0]!.partitions[0]!;
-      ends.push([errorCode, epoch, endOffset]);
-    }
+      for (const leaderEpoch of [0, 1, 2]) {
+        const response = await broker.send(offsetForLeaderEpoch, version, {
+          ...(version >= 3 ? { replicaId: -1 } : {}),
+          topics: [{ topic: 'orders', partitions: [{ partition: 0, currentLeaderEpoch: 1, leaderEpoch }] }],
+        });
+        const { errorCode, leaderEpoch: epoch, endOffset } = response.topics[0]!.partitions[0]!;
+        ends.push([errorCode, epoch, endOffset]);
+      }
 
-    expect(ends).toEqual([
-      ['NONE', 0, 2n],
-      ['NONE', 1, 3n],
-      ['NONE', -1, -1n],
-    ]);
-  });
+      expect(ends).toEqual([
+        ['NONE', 0, 2n],
+        ['NONE', 1, 3n],
+        ['NONE', -1, -1n],
+      ]);
+    },
+  );
 
   test.each([
     { topic: 'nope', currentLeaderEpoch: -1, expected: 'UNKNOWN_TOPIC_OR_PARTITION' },
     { topic: 'orders', currentLeaderEpoch: 9, expected: 'UNKNOWN_LEADER_EPOCH' },
-  ])('OffsetForLeaderEpoch returns $expected for topic $topic in leader epoch $currentLeaderEpoch', async ({
-    topic,
-    currentLeaderEpoch,
-    expected,
-  }) => {
-    const broker = await TestBroker.start();
-    await broker.createTopic('orders', ordersId);
+  ])(
+    'OffsetForLeaderEpoch returns $expected for topic $topic in leader epoch $currentLeaderEpoch',
+    async ({ topic, currentLeaderEpoch, expected }) => {
+      const broker = await TestBroker.start();
+      await broker.createTopic('orders', ordersId);
 
-    const response = await broker.send(offsetForLeaderEpoch, 4, {
-      replicaId: -1,
-      topics: [{ topic, partitions: [{ partition: 0, currentLeaderEpoch, leaderEpoch: 0 }] }],
-    });
+      const response = await broker.send(offsetForLeaderEpoch, 4, {
+        replicaId: -1,
+        topics: [{ topic, partitions: [{ partition: 0, currentLeaderEpoch, leaderEpoch: 0 }] }],
+      });
 
-    expect(response.topics[0]!.partitions[0]).toMatchObject({ errorCode: expected, leaderEpoch: -1, endOffset: -1n });
-  });
+      expect(response.topics[0]!.partitions[0]).toMatchObject({ errorCode: expected, leaderEpoch: -1, endOffset: -1n });
+    },
+  );
 
   test('OffsetForLeaderEpoch returns the offset of the next record if compaction has removed the last records of the epoch', async () => {
     const broker = await startWithCompactionGap();

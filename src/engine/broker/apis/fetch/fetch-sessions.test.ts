@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { SeededRandom } from '#platform';
 import { type RequestInput, withDefaults } from '#protocol';
@@ -398,13 +398,13 @@ test('a fetch session identifies topics by id if its requests contain topic ids'
   expect(next.targets.size).toBe(2);
 });
 
-test('after random fetches and changes, the client has the current state of all partitions in its session', () => {
+test('after random fetches and changes, the client has the current state of all partitions in its session', async () => {
   const step = fc.record({
     changes: fc.dictionary(fc.constantFrom('0', '1', '2', '3'), fc.bigInt(0n, 3n), { maxKeys: 3 }),
     add: fc.array(fc.integer({ min: 0, max: 3 }), { maxLength: 2 }),
     forget: fc.array(fc.integer({ min: 0, max: 3 }), { maxLength: 1 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
       const world = new SessionTest();
       const truth = new Map<number, bigint>([0, 1, 2, 3].map((partition) => [partition, 0n]));

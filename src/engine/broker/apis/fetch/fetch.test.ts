@@ -58,16 +58,17 @@ describe('Fetch', () => {
     expect(broker.lines).toEqual([]);
   });
 
-  test.each(
-    fetchVersions,
-  )('in version %i with read_committed returns a list of aborted transactions, even if it is empty', async (version) => {
-    const broker = await startWithOrdersTopic();
-    await broker.appendCommitted(buildBatch(['a']));
+  test.each(fetchVersions)(
+    'in version %i with read_committed returns a list of aborted transactions, even if it is empty',
+    async (version) => {
+      const broker = await startWithOrdersTopic();
+      await broker.appendCommitted(buildBatch(['a']));
 
-    const response = await broker.send(fetch, version, buildFetchRequest(version, [{}], { isolationLevel: 1 }));
+      const response = await broker.send(fetch, version, buildFetchRequest(version, [{}], { isolationLevel: 1 }));
 
-    expect(only(response).abortedTransactions).toEqual([]);
-  });
+      expect(only(response).abortedTransactions).toEqual([]);
+    },
+  );
 
   test.each([
     { blocksOthers: false, waitMs: 30_000 },
@@ -290,28 +291,29 @@ describe('Fetch errors', () => {
     { currentLeaderEpoch: 1, expected: 'NONE' },
     { currentLeaderEpoch: 2, expected: 'UNKNOWN_LEADER_EPOCH' },
     { currentLeaderEpoch: -1, expected: 'NONE' },
-  ])('a leader in epoch 1 returns $expected for a fetch with leader epoch $currentLeaderEpoch (KIP-320, P11)', async ({
-    currentLeaderEpoch,
-    expected,
-  }) => {
-    const broker = await startWithOrdersTopic();
-    broker.commitMetadata(newLeaderRecord(ordersId, 0, 1));
-    await broker.waitUntilApplied();
+  ])(
+    'a leader in epoch 1 returns $expected for a fetch with leader epoch $currentLeaderEpoch (KIP-320, P11)',
+    async ({ currentLeaderEpoch, expected }) => {
+      const broker = await startWithOrdersTopic();
+      broker.commitMetadata(newLeaderRecord(ordersId, 0, 1));
+      await broker.waitUntilApplied();
 
-    expect(only(await broker.send(fetch, 12, buildFetchRequest(12, [{ currentLeaderEpoch }]))).errorCode).toBe(expected);
-  });
+      expect(only(await broker.send(fetch, 12, buildFetchRequest(12, [{ currentLeaderEpoch }]))).errorCode).toBe(expected);
+    },
+  );
 
-  test.each([
-    11, 12, 15, 16, 18,
-  ])('a Fetch v%i sent to the wrong broker returns the current leader (since v12) and its address (since v16)', async (version) => {
-    const broker = await startWithOrdersTopic([2]);
+  test.each([11, 12, 15, 16, 18])(
+    'a Fetch v%i sent to the wrong broker returns the current leader (since v12) and its address (since v16)',
+    async (version) => {
+      const broker = await startWithOrdersTopic([2]);
 
-    const response = await broker.send(fetch, version, buildFetchRequest(version));
+      const response = await broker.send(fetch, version, buildFetchRequest(version));
 
-    expect(only(response).errorCode).toBe('NOT_LEADER_OR_FOLLOWER');
-    expect(only(response).currentLeader).toEqual(version >= 12 ? { leaderId: 2, leaderEpoch: 0 } : { leaderId: -1, leaderEpoch: -1 });
-    expect(response.nodeEndpoints).toEqual(version >= 16 ? [{ nodeId: 2, host: 'localhost', port: 8081, rack: 'b' }] : []);
-  });
+      expect(only(response).errorCode).toBe('NOT_LEADER_OR_FOLLOWER');
+      expect(only(response).currentLeader).toEqual(version >= 12 ? { leaderId: 2, leaderEpoch: 0 } : { leaderId: -1, leaderEpoch: -1 });
+      expect(response.nodeEndpoints).toEqual(version >= 16 ? [{ nodeId: 2, host: 'localhost', port: 8081, rack: 'b' }] : []);
+    },
+  );
 
   test.each([
     { version: 12, topic: { topic: 'missing' }, expected: 'UNKNOWN_TOPIC_OR_PARTITION' },
@@ -351,19 +353,18 @@ describe('Fetch after a truncation (P14)', () => {
     { lastFetchedEpoch: 1, fetchOffset: 2n, diverging: { epoch: 0, endOffset: 2n }, because: 'the log has no records of epoch 1' },
     { lastFetchedEpoch: 2, fetchOffset: 3n, diverging: undefined, because: 'epoch 2 is the latest epoch with records' },
     { lastFetchedEpoch: 3, fetchOffset: 3n, diverging: undefined, because: 'the leader has no records of its own epoch yet' },
-  ])('a fetch at offset $fetchOffset, last epoch $lastFetchedEpoch, gets a diverging epoch only after a truncation: $because', async ({
-    lastFetchedEpoch,
-    fetchOffset,
-    diverging,
-  }) => {
-    const broker = await history();
+  ])(
+    'a fetch at offset $fetchOffset, last epoch $lastFetchedEpoch, gets a diverging epoch only after a truncation: $because',
+    async ({ lastFetchedEpoch, fetchOffset, diverging }) => {
+      const broker = await history();
 
-    const response = await broker.send(fetch, 12, buildFetchRequest(12, [{ lastFetchedEpoch, fetchOffset }]));
+      const response = await broker.send(fetch, 12, buildFetchRequest(12, [{ lastFetchedEpoch, fetchOffset }]));
 
-    expect(only(response).errorCode).toBe('NONE');
-    expect(only(response).divergingEpoch).toEqual(diverging ?? { epoch: -1, endOffset: -1n });
-    if (diverging !== undefined) expect(only(response).records).toHaveLength(0);
-  });
+      expect(only(response).errorCode).toBe('NONE');
+      expect(only(response).divergingEpoch).toEqual(diverging ?? { epoch: -1, endOffset: -1n });
+      if (diverging !== undefined) expect(only(response).records).toHaveLength(0);
+    },
+  );
 
   test('a fetch whose last fetched epoch is higher than the current leader epoch returns OFFSET_OUT_OF_RANGE (P14)', async () => {
     const broker = await history();
@@ -406,18 +407,17 @@ describe('Fetch from the metadata log', () => {
   test.each([
     { version: 12, topic: { topic: metadataTopicName }, who: { replicaId: 2 } },
     { version: 18, topic: { topicId: metadataTopicId }, who: { replicaState: { replicaId: 2, replicaEpoch: -1n } } },
-  ])('a voter or observer can fetch the metadata log with Fetch v$version, even before the cluster is formed', async ({
-    version,
-    topic,
-    who,
-  }) => {
-    const nodeEndpoints = [{ nodeId: 1, host: 'localhost', port: 9092 }];
-    const broker = await TestBroker.start({
-      raft: { fetch: async () => ({ throttleTimeMs: 0, errorCode: 'NONE', responses: [], sessionId: 77, nodeEndpoints }) },
-    });
-    broker.isFormed = false;
-    const topics = [{ ...topic, partitions: [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1 }] }];
+  ])(
+    'a voter or observer can fetch the metadata log with Fetch v$version, even before the cluster is formed',
+    async ({ version, topic, who }) => {
+      const nodeEndpoints = [{ nodeId: 1, host: 'localhost', port: 9092 }];
+      const broker = await TestBroker.start({
+        raft: { fetch: async () => ({ throttleTimeMs: 0, errorCode: 'NONE', responses: [], sessionId: 77, nodeEndpoints }) },
+      });
+      broker.isFormed = false;
+      const topics = [{ ...topic, partitions: [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1 }] }];
 
-    expect((await broker.send(fetch, version, { ...buildFetchRequest(version), ...who, topics })).sessionId).toBe(77);
-  });
+      expect((await broker.send(fetch, version, { ...buildFetchRequest(version), ...who, topics })).sessionId).toBe(77);
+    },
+  );
 });

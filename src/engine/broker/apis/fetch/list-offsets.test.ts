@@ -50,23 +50,24 @@ describe('ListOffsets', () => {
     expect(only(response)).toMatchObject({ errorCode: 'NONE', offset: 5n });
   });
 
-  test.each(
-    listOffsetsVersions,
-  )('version %i returns the latest offset, the earliest offset, and the offset for a timestamp', async (version) => {
-    const broker = await startWithOrdersTopic();
-    await broker.done(broker.leader().deleteRecordsBefore(1n, 1000));
-    const leaderEpoch = version >= 4 ? 0 : -1;
+  test.each(listOffsetsVersions)(
+    'version %i returns the latest offset, the earliest offset, and the offset for a timestamp',
+    async (version) => {
+      const broker = await startWithOrdersTopic();
+      await broker.done(broker.leader().deleteRecordsBefore(1n, 1000));
+      const leaderEpoch = version >= 4 ? 0 : -1;
 
-    const responses = [];
-    for (const timestamp of [latestTimestamp, earliestTimestamp, BigInt(startTimeMs + 15)])
-      responses.push(only(await broker.send(listOffsets, version, buildListOffsetsRequest(version, timestamp))));
+      const responses = [];
+      for (const timestamp of [latestTimestamp, earliestTimestamp, BigInt(startTimeMs + 15)])
+        responses.push(only(await broker.send(listOffsets, version, buildListOffsetsRequest(version, timestamp))));
 
-    const expected = { errorCode: 'NONE', timestamp: -1n, leaderEpoch };
-    expect(responses[0]).toEqual({ ...expected, offset: 5n });
-    expect(responses[1]).toEqual({ ...expected, offset: 1n });
-    expect(responses[2]).toEqual({ ...expected, offset: 2n, timestamp: BigInt(startTimeMs + 30) });
-    expect(broker.lines).toEqual([]);
-  });
+      const expected = { errorCode: 'NONE', timestamp: -1n, leaderEpoch };
+      expect(responses[0]).toEqual({ ...expected, offset: 5n });
+      expect(responses[1]).toEqual({ ...expected, offset: 1n });
+      expect(responses[2]).toEqual({ ...expected, offset: 2n, timestamp: BigInt(startTimeMs + 30) });
+      expect(broker.lines).toEqual([]);
+    },
+  );
 
   test.each([
     { afterMs: -5, offset: 0n, time: 0 },
@@ -74,17 +75,16 @@ describe('ListOffsets', () => {
     { afterMs: 1, offset: 1n, time: 10 },
     { afterMs: 11, offset: 2n, time: 30 },
     { afterMs: 30, offset: 2n, time: 30 },
-  ])('ListOffsets for a timestamp $afterMs ms after the start returns offset $offset, even in the middle of a batch', async ({
-    afterMs,
-    offset,
-    time,
-  }) => {
-    const broker = await startWithOrdersTopic();
+  ])(
+    'ListOffsets for a timestamp $afterMs ms after the start returns offset $offset, even in the middle of a batch',
+    async ({ afterMs, offset, time }) => {
+      const broker = await startWithOrdersTopic();
 
-    const result = only(await broker.send(listOffsets, 11, buildListOffsetsRequest(11, BigInt(startTimeMs + afterMs))));
+      const result = only(await broker.send(listOffsets, 11, buildListOffsetsRequest(11, BigInt(startTimeMs + afterMs))));
 
-    expect(result).toMatchObject({ errorCode: 'NONE', offset, timestamp: BigInt(startTimeMs + time) });
-  });
+      expect(result).toMatchObject({ errorCode: 'NONE', offset, timestamp: BigInt(startTimeMs + time) });
+    },
+  );
 
   test('ListOffsets returns one error for a partition that the request contains twice', async () => {
     const broker = await startWithOrdersTopic();

@@ -84,30 +84,31 @@ describe('Committed offsets of classic groups', () => {
   const partitions = [{ partitionIndex: 1, committedOffset: 7n, committedLeaderEpoch: 3, committedMetadata: 'here' }];
   const topicsOf = (version: number) => [{ ...(version >= 10 ? { topicId: ordersId } : { name: 'orders' }), partitions }];
 
-  test.each([
-    2, 5, 6, 8, 9, 10,
-  ])('every version of OffsetFetch returns the offsets that OffsetCommit v%i has committed', async (version) => {
-    const broker = await startBroker();
+  test.each([2, 5, 6, 8, 9, 10])(
+    'every version of OffsetFetch returns the offsets that OffsetCommit v%i has committed',
+    async (version) => {
+      const broker = await startBroker();
 
-    const { topics } = await broker.send(offsetCommit, version, { groupId: 'readers', memberId: '', topics: topicsOf(version) });
-    expect(topics[0]!.partitions).toEqual([{ partitionIndex: 1, errorCode: 'NONE' }]);
+      const { topics } = await broker.send(offsetCommit, version, { groupId: 'readers', memberId: '', topics: topicsOf(version) });
+      expect(topics[0]!.partitions).toEqual([{ partitionIndex: 1, errorCode: 'NONE' }]);
 
-    for (let fetchVersion = 1; fetchVersion <= 10; fetchVersion++) {
-      const topic = { ...(fetchVersion >= 10 ? { topicId: ordersId } : { name: 'orders' }), partitionIndexes: [1, 0] };
-      const request =
-        fetchVersion < 8
-          ? { groupId: 'readers', topics: [{ name: 'orders', partitionIndexes: [1, 0] }] }
-          : { groups: [{ groupId: 'readers', topics: [topic] }] };
-      const reply = await broker.send(offsetFetch, fetchVersion, request);
-      const [found] = fetchVersion < 8 ? reply.topics : reply.groups[0]!.topics;
-      expect(found).toMatchObject(fetchVersion >= 10 ? { topicId: ordersId } : { name: 'orders' });
-      expect(found!.partitions).toMatchObject([
-        { partitionIndex: 1, committedOffset: 7n, metadata: 'here', errorCode: 'NONE' },
-        { partitionIndex: 0, committedOffset: -1n, metadata: '', errorCode: 'NONE' },
-      ]);
-      if (fetchVersion >= 5) expect(found!.partitions[0]!.committedLeaderEpoch).toBe(version >= 6 ? 3 : -1);
-    }
-  });
+      for (let fetchVersion = 1; fetchVersion <= 10; fetchVersion++) {
+        const topic = { ...(fetchVersion >= 10 ? { topicId: ordersId } : { name: 'orders' }), partitionIndexes: [1, 0] };
+        const request =
+          fetchVersion < 8
+            ? { groupId: 'readers', topics: [{ name: 'orders', partitionIndexes: [1, 0] }] }
+            : { groups: [{ groupId: 'readers', topics: [topic] }] };
+        const reply = await broker.send(offsetFetch, fetchVersion, request);
+        const [found] = fetchVersion < 8 ? reply.topics : reply.groups[0]!.topics;
+        expect(found).toMatchObject(fetchVersion >= 10 ? { topicId: ordersId } : { name: 'orders' });
+        expect(found!.partitions).toMatchObject([
+          { partitionIndex: 1, committedOffset: 7n, metadata: 'here', errorCode: 'NONE' },
+          { partitionIndex: 0, committedOffset: -1n, metadata: '', errorCode: 'NONE' },
+        ]);
+        if (fetchVersion >= 5) expect(found!.partitions[0]!.committedLeaderEpoch).toBe(version >= 6 ? 3 : -1);
+      }
+    },
+  );
 
   test('offsets with an empty group id are stored, and logged', async () => {
     const broker = await startBroker();

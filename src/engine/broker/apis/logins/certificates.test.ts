@@ -35,22 +35,19 @@ test.each([
   { who: 'an admin', principal: admin, protocol: 'SASL_SSL', brokerId: 2, ca: 'next', isIssued: true },
   { who: 'an admin without TLS', principal: admin, protocol: 'SASL_PLAINTEXT', brokerId: 2, ca: 'next', isIssued: false },
   { who: 'an admin in an Envelope', principal: admin, protocol: undefined, brokerId: 2, ca: 'next', isIssued: false },
-] as const)('$who gets a certificate for id $brokerId from the $ca CA: $isIssued', async ({
-  principal,
-  protocol,
-  brokerId,
-  ca,
-  isIssued,
-}) => {
-  const { ids, context, dependencies } = await contextOf(principal, protocol);
+] as const)(
+  '$who gets a certificate for id $brokerId from the $ca CA: $isIssued',
+  async ({ principal, protocol, brokerId, ca, isIssued }) => {
+    const { ids, context, dependencies } = await contextOf(principal, protocol);
 
-  const response = Promise.resolve(
-    handleIssueCertificate.bind(dependencies).handle({ authorityId: ids[ca], brokerId, hosts: [], publicKey }, context),
-  );
+    const response = Promise.resolve(
+      handleIssueCertificate.bind(dependencies).handle({ authorityId: ids[ca], brokerId, hosts: [], publicKey }, context),
+    );
 
-  if (isIssued) expect(await response).toMatchObject({ chain: expect.stringContaining('BEGIN CERTIFICATE') });
-  else await expect(response).rejects.toThrow('only a user who connects with TLS');
-});
+    if (isIssued) expect(await response).toMatchObject({ chain: expect.stringContaining('BEGIN CERTIFICATE') });
+    else await expect(response).rejects.toThrow('only a user who connects with TLS');
+  },
+);
 
 test('a broker cannot change the CAs of another broker', async () => {
   const { ids, context, dependencies } = await contextOf(brokerPrincipal(2), 'SASL_SSL');

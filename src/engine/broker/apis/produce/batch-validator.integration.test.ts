@@ -77,25 +77,25 @@ describe.each(codecs)('a large %s batch', (codec) => {
   test.each([
     { config: { compressionType: 'uncompressed' }, what: 'its uncompressed copy' },
     { config: { cleanupPolicy: ['compact'] }, what: 'the compaction of its record' },
-  ] satisfies { config: Partial<LogConfig>; what: string }[])('is rejected if $what needs more memory than the broker has', async ({
-    config,
-  }) => {
-    const account = new WatchedAccount(16 * MiB);
+  ] satisfies { config: Partial<LogConfig>; what: string }[])(
+    'is rejected if $what needs more memory than the broker has',
+    async ({ config }) => {
+      const account = new WatchedAccount(16 * MiB);
 
-    await expect(validate(largeBatch, { ...largeTopic, ...config }, account)).rejects.toThrow('memory.max.bytes');
-    expect(account.usedBytes).toBe(0);
-  });
+      await expect(validate(largeBatch, { ...largeTopic, ...config }, account)).rejects.toThrow('memory.max.bytes');
+      expect(account.usedBytes).toBe(0);
+    },
+  );
 });
 
-test.each([
-  'gzip',
-  'lz4',
-  'zstd',
-] as const)('a %s batch that decompresses to more than 100 times max.message.bytes is rejected', async (codec) => {
-  const bomb = build(codec, [{ value: Buffer.alloc(35_000_000) }]);
+test.each(['gzip', 'lz4', 'zstd'] as const)(
+  'a %s batch that decompresses to more than 100 times max.message.bytes is rejected',
+  async (codec) => {
+    const bomb = build(codec, [{ value: Buffer.alloc(35_000_000) }]);
 
-  await expect(validate(bomb, { maxMessageBytes: 330_000 })).rejects.toThrow('larger than 34048576 bytes when decompressed');
-});
+    await expect(validate(bomb, { maxMessageBytes: 330_000 })).rejects.toThrow('larger than 34048576 bytes when decompressed');
+  },
+);
 
 test('a topic with a small max.message.bytes accepts a batch that compresses very well', async () => {
   const batch = build('zstd', [{ value: Buffer.alloc(31 * MiB) }]);

@@ -260,20 +260,21 @@ describe('Produce errors', () => {
     expect(log.logEndOffset).toBe(0n);
   });
 
-  test.each([
-    3, 600,
-  ])('the response to a Produce request with %i batches of 900 invalid records lists at most 1,000 invalid records', async (batches) => {
-    const broker = await startWithOrdersTopic();
-    const texts = Array.from({ length: 900 }, () => 'a');
-    const records = buildBatch(texts, { timestamp: Date.UTC(2030, 0, 1) });
-    const partitionData = Array.from({ length: batches }, () => ({ index: 0, records }));
+  test.each([3, 600])(
+    'the response to a Produce request with %i batches of 900 invalid records lists at most 1,000 invalid records',
+    async (batches) => {
+      const broker = await startWithOrdersTopic();
+      const texts = Array.from({ length: 900 }, () => 'a');
+      const records = buildBatch(texts, { timestamp: Date.UTC(2030, 0, 1) });
+      const partitionData = Array.from({ length: batches }, () => ({ index: 0, records }));
 
-    const response = await broker.send(produce, 9, { acks: -1, timeoutMs: 1, topicData: [{ name: 'orders', partitionData }] });
+      const response = await broker.send(produce, 9, { acks: -1, timeoutMs: 1, topicData: [{ name: 'orders', partitionData }] });
 
-    const results = response.responses[0]!.partitionResponses;
-    expect(results.map(({ recordErrors }) => recordErrors.length).slice(0, 3)).toEqual([900, 100, 0]);
-    expect(results.every(({ errorCode }) => errorCode === 'INVALID_TIMESTAMP')).toBe(true);
-  });
+      const results = response.responses[0]!.partitionResponses;
+      expect(results.map(({ recordErrors }) => recordErrors.length).slice(0, 3)).toEqual([900, 100, 0]);
+      expect(results.every(({ errorCode }) => errorCode === 'INVALID_TIMESTAMP')).toBe(true);
+    },
+  );
 
   test.each([
     { version: 6, expected: 'UNSUPPORTED_COMPRESSION_TYPE' },

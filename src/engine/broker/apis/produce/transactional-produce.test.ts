@@ -85,20 +85,20 @@ describe('Transactional produce', () => {
   test.each([
     { version: 11, adds: false },
     { version: 12, adds: true },
-  ])('Produce v$version: the first batch of a transaction waits until the coordinator has verified the partition (coordinator adds the partition: $adds)', async ({
-    version,
-    adds,
-  }) => {
-    const result = new ObservedPromise(dispatchProduce({ sequence: 0, version }));
-    await broker.pass(100);
-    expect([result.state, log().logEndOffset]).toEqual(['waiting', 0n]);
-    expect(questions).toEqual([{ transactionalId: 'payer', producerId, producerEpoch: 0, topic: 'orders', partition: 0, adds }]);
+  ])(
+    'Produce v$version: the first batch of a transaction waits until the coordinator has verified the partition (coordinator adds the partition: $adds)',
+    async ({ version, adds }) => {
+      const result = new ObservedPromise(dispatchProduce({ sequence: 0, version }));
+      await broker.pass(100);
+      expect([result.state, log().logEndOffset]).toEqual(['waiting', 0n]);
+      expect(questions).toEqual([{ transactionalId: 'payer', producerId, producerEpoch: 0, topic: 'orders', partition: 0, adds }]);
 
-    verifications[0]!.resolve();
-    await broker.pass(100);
+      verifications[0]!.resolve();
+      await broker.pass(100);
 
-    expect([result.state, log().logEndOffset, log().lastStableOffset]).toEqual(['resolved', 1n, 0n]);
-  });
+      expect([result.state, log().logEndOffset, log().lastStableOffset]).toEqual(['resolved', 1n, 0n]);
+    },
+  );
 
   test('only the first batch of a transaction is verified with the coordinator, not later batches or duplicates', async () => {
     await send({ sequence: 0 });
@@ -109,16 +109,16 @@ describe('Transactional produce', () => {
     expect(questions).toHaveLength(1);
   });
 
-  test.each([
-    true,
-    false,
-  ])('a batch of an ended transaction is rejected, and does not affect the next transaction (I3, commit: %s)', async (commit) => {
-    await send({ sequence: 0 });
-    await mark({ commit });
+  test.each([true, false])(
+    'a batch of an ended transaction is rejected, and does not affect the next transaction (I3, commit: %s)',
+    async (commit) => {
+      await send({ sequence: 0 });
+      await mark({ commit });
 
-    expect(await broker.done(dispatchProduce({ sequence: 0 }))).toMatchObject({ errorCode: 'OUT_OF_ORDER_SEQUENCE_NUMBER' });
-    expect(await send({ sequence: 1 })).toMatchObject({ errorCode: 'NONE', baseOffset: 2n });
-  });
+      expect(await broker.done(dispatchProduce({ sequence: 0 }))).toMatchObject({ errorCode: 'OUT_OF_ORDER_SEQUENCE_NUMBER' });
+      expect(await send({ sequence: 1 })).toMatchObject({ errorCode: 'NONE', baseOffset: 2n });
+    },
+  );
 
   test('a delayed batch that is too old to be recognized as a duplicate does not affect the next transaction (T5)', async () => {
     for (let sequence = 0; sequence < 12; sequence++) await send({ sequence });
@@ -163,14 +163,17 @@ describe('Transactional produce', () => {
     { version: 12, result: 'CONCURRENT_TRANSACTIONS', expected: 'CONCURRENT_TRANSACTIONS' },
     { version: 12, result: 'COORDINATOR_LOAD_IN_PROGRESS', expected: 'NOT_ENOUGH_REPLICAS' },
     { version: 12, result: 'NETWORK_EXCEPTION', expected: 'NOT_ENOUGH_REPLICAS' },
-  ] as const)('P16: when the coordinator returns $result, a producer of version $version gets $expected, and nothing is appended', async (given) => {
-    const result = dispatchProduce({ sequence: 0, version: given.version });
-    await broker.pass(10);
-    verifications[0]!.reject(given.result);
+  ] as const)(
+    'P16: when the coordinator returns $result, a producer of version $version gets $expected, and nothing is appended',
+    async (given) => {
+      const result = dispatchProduce({ sequence: 0, version: given.version });
+      await broker.pass(10);
+      verifications[0]!.reject(given.result);
 
-    expect(await broker.done(result)).toMatchObject({ errorCode: given.expected, baseOffset: -1n });
-    expect(log().logEndOffset).toBe(0n);
-  });
+      expect(await broker.done(result)).toMatchObject({ errorCode: given.expected, baseOffset: -1n });
+      expect(log().logEndOffset).toBe(0n);
+    },
+  );
 
   test('the first batch of an unknown producer must have sequence 0 in transaction version 2 (T5)', async () => {
     expect((await broker.done(dispatchProduce({ sequence: 3, version: 12 })))!.errorCode).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER');
@@ -191,16 +194,19 @@ describe('Late batches after an aborted transaction (produce-after-abort-hangs-l
   test.each([
     { transactionVersion: 0, epoch: 0 },
     { transactionVersion: 2, epoch: 1 },
-  ])('a batch is rejected if its transaction ends during verification, in transaction version $transactionVersion (T5, T7)', async (marker) => {
-    const result = dispatchProduce({ sequence: 0 });
-    await broker.pass(10);
+  ])(
+    'a batch is rejected if its transaction ends during verification, in transaction version $transactionVersion (T5, T7)',
+    async (marker) => {
+      const result = dispatchProduce({ sequence: 0 });
+      await broker.pass(10);
 
-    expect(await mark({ commit: false, ...marker })).toBe('NONE');
-    verifications[0]!.resolve();
+      expect(await mark({ commit: false, ...marker })).toBe('NONE');
+      verifications[0]!.resolve();
 
-    expect((await broker.done(result))!.errorCode).toBe('INVALID_TXN_STATE');
-    expect(log().lastStableOffset).toBe(log().logEndOffset);
-  });
+      expect((await broker.done(result))!.errorCode).toBe('INVALID_TXN_STATE');
+      expect(log().lastStableOffset).toBe(log().logEndOffset);
+    },
+  );
 
   test('with transaction version 2, a batch is accepted if a late marker of the previous transaction arrives during its verification', async () => {
     const result = dispatchProduce({ sequence: 0, epoch: 1, version: 12 });

@@ -210,7 +210,7 @@ async function readContents(
 ): Promise<Contents> {
   const byOffset = new Map<bigint, RecordContents>();
   let count = 0;
-  for (let bytes = 0; count < letters.length && bytes < maxBytes; ) {
+  for (let bytes = 0; count < letters.length && bytes < maxBytes;) {
     const first = count;
     for (const batch of batchesIn(await readOrEmpty(source, letters[first]!.offset))) {
       while (count < letters.length && letters[count]!.offset < batch.baseOffset) count++;

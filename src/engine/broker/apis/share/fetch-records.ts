@@ -88,7 +88,7 @@ export async function fetchUntilDue(
   const first = targets.length === 0 ? 0 : request.shareSessionEpoch % targets.length;
   const order = rotate(targets, first);
   try {
-    for (let isDue = false; ; ) {
+    for (let isDue = false; ;) {
       const limits = { maxRecords: request.maxRecords, maxBytes: request.maxBytes };
       const changes = new SharePartitionChanges({ clock, connection: caller.connection });
       // Do not fetch if this broker's session with the controller has expired. Another broker may have taken over the partitions, and may

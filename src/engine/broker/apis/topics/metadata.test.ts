@@ -136,16 +136,16 @@ describe('Metadata for a missing topic', () => {
   test.each([
     { name: 'num.partitions', expected: { numPartitions: 2, replicationFactor: -1 } },
     { name: 'default.replication.factor', expected: { numPartitions: -1, replicationFactor: 2 } },
-  ])("an auto-create request contains the broker's own $name, because a separate controller does not know that value", async ({
-    name,
-    expected,
-  }) => {
-    const broker = await startWithTopics({ [name]: '2' });
+  ])(
+    "an auto-create request contains the broker's own $name, because a separate controller does not know that value",
+    async ({ name, expected }) => {
+      const broker = await startWithTopics({ [name]: '2' });
 
-    await broker.send(metadata, 9, { topics: [{ name: 'fresh' }] });
+      await broker.send(metadata, 9, { topics: [{ name: 'fresh' }] });
 
-    expect(broker.sent).toMatchObject([{ request: { topics: [expected] } }]);
-  });
+      expect(broker.sent).toMatchObject([{ request: { topics: [expected] } }]);
+    },
+  );
 
   test.each([
     { request: { allowAutoTopicCreation: false }, properties: {}, because: 'the client does not allow it' },
@@ -219,18 +219,18 @@ describe('Metadata during a topic creation', () => {
     );
   });
 
-  test.each([
-    { topics: [{ name: 'orders' }] },
-    { topics: null },
-  ])('a Metadata request for $topics does not wait for a pending topic creation', async (request) => {
-    const { broker } = await startTopicCreation();
-    const before = broker.clock.monotonic();
+  test.each([{ topics: [{ name: 'orders' }] }, { topics: null }])(
+    'a Metadata request for $topics does not wait for a pending topic creation',
+    async (request) => {
+      const { broker } = await startTopicCreation();
+      const before = broker.clock.monotonic();
 
-    const { topics } = await broker.send(metadata, 9, request);
+      const { topics } = await broker.send(metadata, 9, request);
 
-    expect(topics).toContainEqual(expect.objectContaining({ name: 'orders', errorCode: 'NONE' }));
-    expect(broker.clock.monotonic()).toBe(before);
-  });
+      expect(topics).toContainEqual(expect.objectContaining({ name: 'orders', errorCode: 'NONE' }));
+      expect(broker.clock.monotonic()).toBe(before);
+    },
+  );
 
   test('a Metadata request waits at most 3 s for the creation of a topic, and then returns LEADER_NOT_AVAILABLE', async () => {
     const { broker, first } = await startTopicCreation();
@@ -259,17 +259,16 @@ describe('Controller id in Metadata responses', () => {
     { controllerId: -1, fence: [], expected: 1, because: 'the controller is unknown' },
     { controllerId: 3, fence: [1], expected: 2, because: 'this broker is fenced, too' },
     { controllerId: 3, fence: [1, 2], expected: -1, because: 'all brokers are fenced' },
-  ])('Metadata returns controller id $expected when the controller is broker $controllerId and brokers $fence are fenced: $because', async ({
-    controllerId,
-    fence,
-    expected,
-  }) => {
-    const broker = await startWithTopics();
-    broker.controllerId = controllerId;
-    if (fence.length > 0) broker.commitMetadata(...fence.map(fenceBrokerRecord));
+  ])(
+    'Metadata returns controller id $expected when the controller is broker $controllerId and brokers $fence are fenced: $because',
+    async ({ controllerId, fence, expected }) => {
+      const broker = await startWithTopics();
+      broker.controllerId = controllerId;
+      if (fence.length > 0) broker.commitMetadata(...fence.map(fenceBrokerRecord));
 
-    expect((await broker.send(metadata, 9, { topics: [] })).controllerId).toBe(expected);
-  });
+      expect((await broker.send(metadata, 9, { topics: [] })).controllerId).toBe(expected);
+    },
+  );
 });
 
 test('Metadata closes the connection if the broker has lost its leader lease and leads no other requested partition', async () => {

@@ -77,7 +77,7 @@ export class TransactionVerifier {
     this.#pending = new Map();
     for (const [brokerId, pending] of all) {
       // A request can contain each transactional id only once, so a second producer epoch of the same id needs another request.
-      for (let rest = pending; rest.length > 0; ) {
+      for (let rest = pending; rest.length > 0;) {
         const batch = new Map<string, PendingVerification[]>();
         const later: PendingVerification[] = [];
         for (const one of rest) {

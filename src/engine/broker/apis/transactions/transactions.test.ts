@@ -294,17 +294,16 @@ test.each([
   expect((await listTransactionIds({ stateFilters: [], producerIdFilters: [], transactionalIdPattern: pattern }, 2)).ids).toEqual(ids);
 });
 
-test.each([
-  '(',
-  '*',
-  'x'.repeat(1025),
-])('ListTransactions v2 rejects the invalid transactional id pattern %s', async (transactionalIdPattern) => {
-  await startProducer();
+test.each(['(', '*', 'x'.repeat(1025)])(
+  'ListTransactions v2 rejects the invalid transactional id pattern %s',
+  async (transactionalIdPattern) => {
+    await startProducer();
 
-  const result = await broker.send(listTransactions, 2, { stateFilters: [], producerIdFilters: [], transactionalIdPattern });
+    const result = await broker.send(listTransactions, 2, { stateFilters: [], producerIdFilters: [], transactionalIdPattern });
 
-  expect(result).toMatchObject({ errorCode: 'INVALID_REGULAR_EXPRESSION', transactionStates: [] });
-});
+    expect(result).toMatchObject({ errorCode: 'INVALID_REGULAR_EXPRESSION', transactionStates: [] });
+  },
+);
 
 test('DescribeTransactions returns an error for a transactional id that is unknown or has another coordinator', async () => {
   expect((await describeTransaction('missing')).errorCode).toBe('TRANSACTIONAL_ID_NOT_FOUND');

@@ -68,19 +68,18 @@ describe('TxnOffsetCommit', () => {
     { version: 5, committed: true, expected: 5n },
     { version: 6, committed: true, expected: 5n },
     { version: 6, committed: false, expected: -1n },
-  ])('TxnOffsetCommit v$version: after the transaction ends with committed=$committed, the committed offset is $expected (T6)', async ({
-    version,
-    committed,
-    expected,
-  }) => {
-    if (version < 5) expect(await addOffsets()).toBe('NONE');
+  ])(
+    'TxnOffsetCommit v$version: after the transaction ends with committed=$committed, the committed offset is $expected (T6)',
+    async ({ version, committed, expected }) => {
+      if (version < 5) expect(await addOffsets()).toBe('NONE');
 
-    expect(await commitOffset(5n, version)).toBe('NONE');
-    expect([await fetchCommittedOffset(), await fetchCommittedOffset(true)]).toEqual([-1n, 'UNSTABLE_OFFSET_COMMIT']);
+      expect(await commitOffset(5n, version)).toBe('NONE');
+      expect([await fetchCommittedOffset(), await fetchCommittedOffset(true)]).toEqual([-1n, 'UNSTABLE_OFFSET_COMMIT']);
 
-    expect(await end(committed, version < 5 ? 4 : 5)).toBe('NONE');
-    expect([await fetchCommittedOffset(), await fetchCommittedOffset(true)]).toEqual([expected, expected]);
-  });
+      expect(await end(committed, version < 5 ? 4 : 5)).toBe('NONE');
+      expect([await fetchCommittedOffset(), await fetchCommittedOffset(true)]).toEqual([expected, expected]);
+    },
+  );
 
   test.each([
     { version: 3, returned: 'INVALID_TXN_STATE' },

@@ -1,5 +1,5 @@
 /** Feeds samples to a coordinator, and checks what the rules make of its facts. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { judgeGroup } from '#client';
 import { GroupHistories } from './group-histories.ts';
@@ -159,7 +159,7 @@ const phases = fc.record({
   rebalances: fc.boolean(),
 });
 
-test('a group is reported as behind, with a cause, if and only if a record has waited longer than the threshold', () => {
+test('a group is reported as behind, with a cause, if and only if a record has waited longer than the threshold', async () => {
   const stepMs = 5_000;
   const seen = { behind: 0, keepsUp: 0 };
   const lives = fc.array(fc.array(phases, { minLength: 1, maxLength: 5 }), { minLength: 1, maxLength: 3 });
@@ -198,7 +198,7 @@ test('a group is reported as behind, with a cause, if and only if a record has w
     }
   });
 
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 
   expect(Math.min(seen.behind, seen.keepsUp)).toBeGreaterThan(1_000);
 });
@@ -206,20 +206,20 @@ test('a group is reported as behind, with a cause, if and only if a record has w
 test.each([
   { secondsPerCommit: 10, thresholdSeconds: 30 },
   { secondsPerCommit: 60, thresholdSeconds: 70 },
-])('a group that usually commits every $secondsPerCommit s counts as behind after $thresholdSeconds s', ({
-  secondsPerCommit,
-  thresholdSeconds,
-}) => {
-  const coordinator = new Coordinator();
-  for (let second = 1; second < 300; second++) {
-    const offset = Math.min(180, second - (second % secondsPerCommit));
-    const fetches = [{ offset: BigInt(second), limit: BigInt(second) }];
+])(
+  'a group that usually commits every $secondsPerCommit s counts as behind after $thresholdSeconds s',
+  ({ secondsPerCommit, thresholdSeconds }) => {
+    const coordinator = new Coordinator();
+    for (let second = 1; second < 300; second++) {
+      const offset = Math.min(180, second - (second % secondsPerCommit));
+      const fetches = [{ offset: BigInt(second), limit: BigInt(second) }];
 
-    const { isBehind } = coordinator.judgeAfter(1_000, [{ offset, end: second + 1, lagMs: 1_000 * (second - offset), fetches }]);
+      const { isBehind } = coordinator.judgeAfter(1_000, [{ offset, end: second + 1, lagMs: 1_000 * (second - offset), fetches }]);
 
-    expect(isBehind, `after ${second} s`).toBe(second >= 180 + thresholdSeconds);
-  }
-});
+      expect(isBehind, `after ${second} s`).toBe(second >= 180 + thresholdSeconds);
+    }
+  },
+);
 
 test('a partition whose consumers crash in a loop counts as stuck until its offset advances, even while it has no owner', () => {
   const coordinator = new Coordinator();

@@ -42,15 +42,15 @@ test.each([
 test.each([
   { voters: 'respond', report: async () => [], controllerId: 1 },
   { voters: 'are down', report: () => Promise.reject(new NetworkError('ECONNREFUSED', 'refused')), controllerId: null },
-])('if the other voters $voters during an election, the health check reports the controller $controllerId', async ({
-  report,
-  controllerId,
-}) => {
-  const { health, findController } = createHealth(report, { voters: [{ id: 1 }, { id: 2 }] });
-  findController.mockReturnValueOnce({ state: 'missing' });
+])(
+  'if the other voters $voters during an election, the health check reports the controller $controllerId',
+  async ({ report, controllerId }) => {
+    const { health, findController } = createHealth(report, { voters: [{ id: 1 }, { id: 2 }] });
+    findController.mockReturnValueOnce({ state: 'missing' });
 
-  expect(await health.read(60_000)).toMatchObject({ controllerId });
-});
+    expect(await health.read(60_000)).toMatchObject({ controllerId });
+  },
+);
 
 test('the health check also asks controller-only voters for a report', async () => {
   const { read } = createHealth(() => Promise.reject(new NetworkError('ECONNREFUSED', 'refused')), { voters: [{ id: 2 }, { id: 9 }] });

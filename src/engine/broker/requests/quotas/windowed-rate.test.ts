@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { TokenBucket } from '#util';
 import { WindowedRate } from './windowed-rate.ts';
@@ -39,12 +39,12 @@ describe('The rate of a client', () => {
     expect(rate.perSecond(11_000)).toBe(0);
   });
 
-  test('the long-run rate of a throttled client equals its quota', () => {
+  test('the long-run rate of a throttled client equals its quota', async () => {
     const pattern = fc.array(fc.record({ bytes: fc.integer({ min: 1, max: 100_000 }), pauseMs: fc.integer({ min: 0, max: 20 }) }), {
       minLength: 20,
       maxLength: 20,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 100_000, max: 500_000 }), pattern, (limit, requests) => {
         const rate = new WindowedRate(11, 1000);
         let now = 0;

@@ -66,21 +66,21 @@ test.each([
 test.each([
   { answers: true, expected: [[2, 2n]], because: 'it has answered under its name since' },
   { answers: false, expected: [], because: 'its name may still resolve to its previous address' },
-])('a broker that has just registered refuses a connection, and the controller fences $expected: $because', async ({
-  answers,
-  expected,
-}) => {
-  const { broker, watch, vanished, hang } = await startDetector({ answers });
-  const brokers: MetadataDelta['brokers'] = [{ id: 2, before: undefined, after: broker.image.brokers.get(2)! }];
-  watch.brokersChanged({ brokers });
-  watch.heartbeatReceived({ brokerId: 2, brokerEpoch: 2n }, hang.connection);
-  await broker.pass(10);
+])(
+  'a broker that has just registered refuses a connection, and the controller fences $expected: $because',
+  async ({ answers, expected }) => {
+    const { broker, watch, vanished, hang } = await startDetector({ answers });
+    const brokers: MetadataDelta['brokers'] = [{ id: 2, before: undefined, after: broker.image.brokers.get(2)! }];
+    watch.brokersChanged({ brokers });
+    watch.heartbeatReceived({ brokerId: 2, brokerEpoch: 2n }, hang.connection);
+    await broker.pass(10);
 
-  hang.up();
-  await broker.pass(2000);
+    hang.up();
+    await broker.pass(2000);
 
-  expect(vanished).toEqual(expected);
-});
+    expect(vanished).toEqual(expected);
+  },
+);
 
 test('a new controller probes all unfenced brokers', async () => {
   const { broker, watch, vanished } = await startDetector();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { configRecord } from '#metadata/testing.ts';
 import { sleep } from '#platform';
@@ -133,7 +133,7 @@ describe('schema validation', () => {
     const validRecords = fc.array(fc.constantFrom(...valid), { maxLength: 3 });
 
     for (const bad of invalid)
-      for (const [before, after] of fc.sample(fc.tuple(validRecords, validRecords), { seed: 1, numRuns: 4 })) {
+      for (const [before, after] of await fc.sample(fc.tuple(validRecords, validRecords), { seed: 1, numRuns: 4 })) {
         const compression = (bad.value?.length ?? 0) > 1000 || before.length % 2 === 0 ? 'zstd' : 'none';
         const { recordErrors } = await write([...before, bad, ...after], { compression });
         expect(recordErrors.map(({ batchIndex }) => batchIndex)).toEqual([before.length]);
@@ -202,23 +202,23 @@ describe('schema validation', () => {
     expect([await codeOf([{ value: 'text' }], producer), await codeOf([good], producer)]).toEqual(['INVALID_RECORD', 'NONE']);
   });
 
-  test.each([
-    'down',
-    'hanging',
-  ] as const)('while the registry is %s, records with known schema ids pass, and other records get a retriable error', async (state) => {
-    const { broker, codeOf, registry } = await start(checksIds);
-    await codeOf([good, withId(2)]);
+  test.each(['down', 'hanging'] as const)(
+    'while the registry is %s, records with known schema ids pass, and other records get a retriable error',
+    async (state) => {
+      const { broker, codeOf, registry } = await start(checksIds);
+      await codeOf([good, withId(2)]);
 
-    registry.state = state;
-    await broker.pass(60_000);
+      registry.state = state;
+      await broker.pass(60_000);
 
-    expect([await codeOf([good]), await codeOf([withId(9)]), await codeOf([withId(2)])]).toEqual([
-      'NONE',
-      'NOT_ENOUGH_REPLICAS',
-      'NOT_ENOUGH_REPLICAS',
-    ]);
-    expect(broker.leader().traffic.schemaUncheckedBatches).toBe(2);
-  });
+      expect([await codeOf([good]), await codeOf([withId(9)]), await codeOf([withId(2)])]).toEqual([
+        'NONE',
+        'NOT_ENOUGH_REPLICAS',
+        'NOT_ENOUGH_REPLICAS',
+      ]);
+      expect(broker.leader().traffic.schemaUncheckedBatches).toBe(2);
+    },
+  );
 
   test('the second batch of a new producer is not appended while its first batch still has to be retried', async () => {
     const { codeOf, registry } = await start(checksIds);

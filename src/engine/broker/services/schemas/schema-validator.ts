@@ -143,7 +143,7 @@ export class SchemaValidator {
       if (!(scanned?.isComplete && scanned.ids.every((id) => checker.isKnownId(id)))) checkers.push(checker);
     }
     if (checkers.length === 0) return undefined;
-    for (let unknownIds = 0; ; ) {
+    for (let unknownIds = 0; ;) {
       const findings = yield* withMemory(this.#options.decompression, (memory) =>
         this.#checkRecords(check, batch, checkers, memory, source, time),
       );

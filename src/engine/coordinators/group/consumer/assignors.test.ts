@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { finishSteps } from '#util';
 import { type Assignment, eachPartition, emptyAssignment, isSameAssignment, partitionCountOf } from '../modern/assignment.ts';
@@ -28,8 +28,8 @@ const subscriptions = fc.uniqueArray(fc.record({ id: fc.integer({ min: 1, max: 2
 });
 
 describe.each(assignors)('server-side assignor "$name"', (assignor) => {
-  test('the assignor assigns every partition of a subscribed topic to exactly one of its subscribers (G1, G2)', () => {
-    fc.assert(
+  test('the assignor assigns every partition of a subscribed topic to exactly one of its subscribers (G1, G2)', async () => {
+    await fc.assert(
       fc.property(topicCounts, subscriptions, (counts, sets) => {
         const members = sets.map(({ id, topics }) => createMember(`m${id}`, topics));
         const assignments = assign(assignor, members, (topicId) => counts[topicId as 'a']);
@@ -61,8 +61,8 @@ test('the range assignor gives a member the same partition numbers in all topics
 });
 
 describe('uniform assignor', () => {
-  test('with the uniform assignor, the partition counts of members with equal subscriptions differ by at most one', () => {
-    fc.assert(
+  test('with the uniform assignor, the partition counts of members with equal subscriptions differ by at most one', async () => {
+    await fc.assert(
       fc.property(topicCounts, fc.integer({ min: 1, max: 9 }), (counts, size) => {
         const members = Array.from({ length: size }, (_, i) => createMember(`m${i}`, ['a', 'b', 'c']));
         const sizes = [...assign(uniformAssignor, members, (topicId) => counts[topicId as 'a']).values()].map(partitionCountOf);
@@ -72,8 +72,8 @@ describe('uniform assignor', () => {
     );
   });
 
-  test('the uniform assignor moves no partition if members and topics are unchanged', () => {
-    fc.assert(
+  test('the uniform assignor moves no partition if members and topics are unchanged', async () => {
+    await fc.assert(
       fc.property(topicCounts, subscriptions, (counts, sets) => {
         const partitionsOf = (topicId: string) => counts[topicId as 'a'];
         const first = assign(

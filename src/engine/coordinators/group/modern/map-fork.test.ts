@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MapFork } from './map-fork.ts';
 
 const key = fc.integer({ min: 0, max: 5 });
 const changes = fc.array(fc.oneof(fc.record({ set: key }), fc.record({ delete: key }), fc.constant('clear' as const)), { maxLength: 12 });
 
-test('a MapFork behaves like a copy of the map, and does not change the original', () => {
-  fc.assert(
+test('a MapFork behaves like a copy of the map, and does not change the original', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(key), changes, (keys, steps) => {
       const original = new Map(keys.map((each) => [each, 'original']));
       const fork = new MapFork(original);

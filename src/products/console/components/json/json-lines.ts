@@ -17,7 +17,7 @@ export interface JsonLine {
 /** Splits valid JSON into lines. Works lazily, so the first lines of a large value are fast. */
 export function* linesOf(text: string, isFolded: (start: number, depth: number) => boolean): Generator<JsonLine, void, undefined> {
   const open: { readonly line: JsonLine; count: number }[] = [];
-  for (let at = skipSpace(text, 0); at < text.length; ) {
+  for (let at = skipSpace(text, 0); at < text.length;) {
     const isClose = text[at] === '}' || text[at] === ']';
     if (isClose) open.pop();
     const depth = open.length;

@@ -41,13 +41,12 @@ test.each([
   { late: { sinceMs: 150n }, hasTopics: false, yields: false },
   { late: { sinceMs: 50n, hasRecords: false }, hasTopics: true, yields: false },
   { late: { sinceMs: 50n, hasRecords: false }, hasTopics: false, yields: true },
-])('bootstrap voters step down for an older cluster only if that cluster has records or they have no topics: %o', ({
-  late,
-  hasTopics,
-  yields,
-}) => {
-  expect(stepsDownForLateBroker(peerStatus(2, { isBootstrapping: true }), peerStatus(1, late), hasTopics)).toBe(yields);
-});
+])(
+  'bootstrap voters step down for an older cluster only if that cluster has records or they have no topics: %o',
+  ({ late, hasTopics, yields }) => {
+    expect(stepsDownForLateBroker(peerStatus(2, { isBootstrapping: true }), peerStatus(1, late), hasTopics)).toBe(yields);
+  },
+);
 
 const three = [1, 2, 3].map(member);
 const log = {
@@ -158,13 +157,12 @@ test.each([
   { lastEpoch: 6, uptimeMs: 30_000, waits: true },
   { lastEpoch: 5, uptimeMs: 30_000, waits: false },
   { lastEpoch: 6, uptimeMs: 60_000, waits: false },
-])('after a cold start, a voter waits longer (up to a limit) only if another voter has a more recent log: %o', ({
-  lastEpoch,
-  uptimeMs,
-  waits,
-}) => {
-  expect(extendsWait(peerStatus(1, log), peerStatus(2, { ...log, lastEpoch }), uptimeMs)).toBe(waits);
-});
+])(
+  'after a cold start, a voter waits longer (up to a limit) only if another voter has a more recent log: %o',
+  ({ lastEpoch, uptimeMs, waits }) => {
+    expect(extendsWait(peerStatus(1, log), peerStatus(2, { ...log, lastEpoch }), uptimeMs)).toBe(waits);
+  },
+);
 
 test.each<[string, Partial<PeerStatus>, Partial<PeerStatus>, boolean, RegExp]>([
   ['the others only lag', {}, { lastEpoch: 4 }, false, /^nothing$/],

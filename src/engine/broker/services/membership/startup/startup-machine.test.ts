@@ -91,22 +91,27 @@ test('a provisional leader stops if its peer has newer metadata (C7)', () => {
 test.each([
   { records: [], rejoins: true },
   { records: topicRecords('orders', createUuid(9), [1]), rejoins: false },
-])('a single broker accepts a rejoin request, but rejoins automatically only if it has no topics: $rejoins (C2)', ({
-  records,
-  rejoins,
-}) => {
-  const { machine, raft, step, own, statusOf } = restart([1], []);
-  raft.candidacy = 'unrestricted';
-  const request = { type: 'request', own: own(), sender: statusOf(2, { clusterId: 'theirs', sinceMs: 1n }), expected: member(1) } as const;
+])(
+  'a single broker accepts a rejoin request, but rejoins automatically only if it has no topics: $rejoins (C2)',
+  ({ records, rejoins }) => {
+    const { machine, raft, step, own, statusOf } = restart([1], []);
+    raft.candidacy = 'unrestricted';
+    const request = {
+      type: 'request',
+      own: own(),
+      sender: statusOf(2, { clusterId: 'theirs', sinceMs: 1n }),
+      expected: member(1),
+    } as const;
 
-  step(request);
-  expect(machine.state.name).toBe('steppingDown');
-  const [effect] = step({ type: 'replayed', logEndOffset: 50n, image: applyRecords(records) });
+    step(request);
+    expect(machine.state.name).toBe('steppingDown');
+    const [effect] = step({ type: 'replayed', logEndOffset: 50n, image: applyRecords(records) });
 
-  expect(effect?.type === 'fail' && effect.error instanceof RejoinError).toBe(rejoins);
-  expect(effect).toMatchObject({ rejoinRequest: { clusterId: 'theirs', alone: { hasTopics: !rejoins } } });
-  expect([...step(request), ...step({ type: 'tick' })]).toEqual([]);
-});
+    expect(effect?.type === 'fail' && effect.error instanceof RejoinError).toBe(rejoins);
+    expect(effect).toMatchObject({ rejoinRequest: { clusterId: 'theirs', alone: { hasTopics: !rejoins } } });
+    expect([...step(request), ...step({ type: 'tick' })]).toEqual([]);
+  },
+);
 
 test('a bootstrap voter steps down when a broker that starts later belongs to an older cluster with records (C2)', () => {
   const { machine, raft, facts, answer } = restart([1, 2], [2, 3]);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { finishSteps } from '#util';
 import { emptyAssignment } from '../../modern/assignment.ts';
@@ -88,10 +88,10 @@ test('stateless tasks have no standby replicas', () => {
   expect([...assigned.values()].flatMap((tasks) => toTaskLists(tasks).standbyTasks)).toEqual([]);
 });
 
-test('each task is active on exactly one member, no process has the same task twice, and reassigning changes nothing', () => {
+test('each task is active on exactly one member, no process has the same task twice, and reassigning changes nothing', async () => {
   const groups = fc.array(fc.record({ tasks: fc.integer({ min: 1, max: 9 }), isStateful: fc.boolean() }), { minLength: 1, maxLength: 4 });
   const processes = fc.array(fc.integer({ min: 0, max: 3 }), { minLength: 1, maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(groups, processes, fc.integer({ min: 0, max: 2 }), (sizes, processIds, standby) => {
       const taskGroups = sizes.map((size, index) => ({ ...size, subtopologyId: String(index) }));
       const members = processIds.map((id, index) => ({ memberId: `m${index}`, processId: `p${id}`, previous: emptyAssignment }));

@@ -177,7 +177,7 @@ class Distribution<Owner> {
    */
   *deal(tasks: readonly Task[], limit: SpreadLimit): Steps<Task[]> {
     let next = 0;
-    for (let takers = this.#owners; takers.length > 0 && next < tasks.length; ) {
+    for (let takers = this.#owners; takers.length > 0 && next < tasks.length;) {
       takers = this.#findTakers(takers, tasks[next]!, limit);
       for (const owner of takers) {
         if (next === tasks.length) break;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { finishSteps } from '#util';
 import { emptyAssignment } from '../../modern/assignment.ts';
@@ -59,8 +59,8 @@ function skewOf(members: Members, group: readonly number[], topology: readonly T
   return Math.max(...skews);
 }
 
-test('processes of equal size get equal shares of each subtopology, even if one process started first', () => {
-  fc.assert(
+test('processes of equal size get equal shares of each subtopology, even if one process started first', async () => {
+  await fc.assert(
     fc.property(equalGroups, topologies, fc.boolean(), (group, topology, hasFirst) => {
       const first = hasFirst ? rebalance(startProcess(0, group[0]!), topology) : [];
 
@@ -71,8 +71,8 @@ test('processes of equal size get equal shares of each subtopology, even if one 
   );
 });
 
-test('when processes join one by one, each process stays within two tasks of its share of each subtopology', () => {
-  fc.assert(
+test('when processes join one by one, each process stays within two tasks of its share of each subtopology', async () => {
+  await fc.assert(
     fc.property(groups, topologies, (group, topology) => {
       let members: Members = [];
 
@@ -83,7 +83,7 @@ test('when processes join one by one, each process stays within two tasks of its
   );
 });
 
-test('after a cold start, the assignor finds a balanced assignment that needs no state restore, if one exists', () => {
+test('after a cold start, the assignor finds a balanced assignment that needs no state restore, if one exists', async () => {
   const disks = fc.tuple(groups, topologies).chain(([group, topology]) => {
     const before = rebalance(startGroup(group), topology);
     const tasks = group.flatMap((_, process) => tasksOf(before, process));
@@ -94,7 +94,7 @@ test('after a cold start, the assignor finds a balanced assignment that needs no
       return { group, topology, onDisk };
     });
   });
-  fc.assert(
+  await fc.assert(
     fc.property(disks, ({ group, topology, onDisk }) => {
       const started = group.flatMap((threads, process) => startProcess(process, threads, onDisk[process]));
 
@@ -105,8 +105,8 @@ test('after a cold start, the assignor finds a balanced assignment that needs no
   );
 });
 
-test('a process that restarts gets only tasks whose state it has on its disk', () => {
-  fc.assert(
+test('a process that restarts gets only tasks whose state it has on its disk', async () => {
+  await fc.assert(
     fc.property(equalGroups, topologies, (others, topology) => {
       const [process, threads] = [others.length, others[0]!];
       const before = rebalance(startGroup([...others, threads]), topology);

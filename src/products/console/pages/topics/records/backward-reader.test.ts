@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { KafkaHttp, KafkaRecord, StreamOptions } from '#http/client/index.ts';
 import { BackwardReader } from './backward-reader.ts';
@@ -76,7 +76,7 @@ test.each(['', 'all records match'])('reading backwards finds each record once, 
   const ages = fc.oneof(fc.integer({ min: 0, max: 2_000 }), fc.integer({ min: 0, max: 3 * yearMs }));
   const partition = fc.array(ages, { maxLength: 300, size: 'max' }).map((each) => each.map((age) => now - age));
   await fc.assert(
-    fc.asyncProperty(fc.array(partition, { minLength: 1, maxLength: 3 }), async (partitions) => {
+    fc.property(fc.array(partition, { minLength: 1, maxLength: 3 }), async (partitions) => {
       const records = await readAll(new Topic(partitions), text);
       const found = records.map((record) => `${record.partition}/${record.offset}`);
       const expected = partitions.flatMap((times, index) => times.map((_, offset) => `${index}/${offset}`));

@@ -56,7 +56,7 @@ export class BackwardReader implements RecordSource {
     if (this.#startedAt === undefined && !hasFilter(this.#query)) return this.#readNewest(signal, onChange);
     this.#startedAt ??= Date.now();
     if (this.progress.total === 0) this.progress = { scanned: 0, total: await this.#countRecords(signal) };
-    for (let found = 0; found < pageRecords; ) {
+    for (let found = 0; found < pageRecords;) {
       const startAt: number = this.#startedAt - this.#windowMs;
       const isLast = this.#windowMs > maxWindowMs || startAt < 0;
       const from = isLast ? 'earliest' : new Date(startAt).toISOString();

@@ -15,7 +15,7 @@ export function excerptOf(text: string, isJson: boolean, matches: RegExp | undef
   let from = isInSight ? 0 : found.index - context;
   let prefix = isInSight ? '' : '…';
   // Start the excerpt outside a JSON string, or at the string's opening quote. Otherwise, the syntax highlighting would be wrong.
-  for (let at = isJson ? text.indexOf('"') : -1; at >= 0 && at < from; ) {
+  for (let at = isJson ? text.indexOf('"') : -1; at >= 0 && at < from;) {
     const end = endOfString(text, at);
     if (end > from && from - at <= context) from = at;
     else if (end > from) prefix = '"…';

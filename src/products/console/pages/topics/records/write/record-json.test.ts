@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encodeText } from '../../../../decode/bytes.ts';
 import { parseRecord, recordToJson } from './record-json.ts';
@@ -15,9 +15,9 @@ const bytes = fc.oneof(
 );
 const optionalBytes = fc.option(bytes);
 
-test('a record that is exported and then imported has the same bytes as before', () => {
+test('a record that is exported and then imported has the same bytes as before', async () => {
   const headers = fc.array(fc.tuple(fc.string(), optionalBytes), { maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(optionalBytes, optionalBytes, headers, fc.nat(), (key, value, pairs, number) => {
       const line = recordToJson({
         topic: 'orders',
