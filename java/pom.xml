@@ -36,6 +36,10 @@
     <jackson3.version>3.0.0</jackson3.version>
     <avro.version>1.11.4</avro.version>
     <protobuf.version>3.25.5</protobuf.version>
+    <!-- Older clients, such as that of Spring Boot 3.2, cannot log in on Java 25. -->
+    <kafka.version>3.9.1</kafka.version>
+    <!-- Spring Boot 3.2 cannot scan the classes of a later release. -->
+    <maven.compiler.testRelease>21</maven.compiler.testRelease>
     <!-- Jackson 3 does not work with the annotations of Spring Boot 3. -->
     <spring.test.excludes>tools.jackson.core:*</spring.test.excludes>
     <test>*Test</test>
@@ -43,6 +47,8 @@
 
   <dependencyManagement>
     <dependencies>
+      <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version></dependency>
+      <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-streams</artifactId><version>${kafka.version}</version></dependency>
       <dependency>
         <groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit-jupiter.version}</version>
         <type>pom</type><scope>import</scope>
@@ -232,6 +238,8 @@
         <jackson3.version>3.3.1</jackson3.version>
         <avro.version>1.12.2</avro.version>
         <protobuf.version>4.37.1</protobuf.version>
+        <kafka.version>4.4.0</kafka.version>
+        <maven.compiler.testRelease>25</maven.compiler.testRelease>
         <spring.test.excludes/>
       </properties>
       <dependencies>

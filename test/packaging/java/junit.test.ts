@@ -22,17 +22,17 @@ async function runMaven(...args: string[]): Promise<string> {
 beforeAll(() => runMaven('compile'), buildTimeoutMs);
 afterAll(() => rmSync(target, { recursive: true, force: true }));
 
-test.for(['verify -Dspring-boot.version=3.2.12', 'test -Dspring-boot.version=3.5.16 -Djunit-jupiter.version=5.12.2', 'test -Pboot4'])(
-  'mvn %s passes the tests with Spring and without',
-  { timeout: buildTimeoutMs },
-  async (args) => {
-    rmSync(join(target, 'test-classes'), { recursive: true, force: true });
+test.for([
+  'verify -Dspring-boot.version=3.2.12',
+  'test -Dspring-boot.version=3.5.16 -Djunit-jupiter.version=5.12.2 -Dmaven.compiler.testRelease=25',
+  'test -Pboot4',
+])('mvn %s passes the tests with Spring and without', { timeout: buildTimeoutMs }, async (args) => {
+  rmSync(join(target, 'test-classes'), { recursive: true, force: true });
 
-    const output = await runMaven('-Dmaven.main.skip', ...args.split(' '));
+  const output = await runMaven('-Dmaven.main.skip', ...args.split(' '));
 
-    expect(output).toMatch(/Running \S+\.plain\..*Running \S+\.spring\./s);
-  },
-);
+  expect(output).toMatch(/Running \S+\.plain\..*Running \S+\.spring\./s);
+});
 
 test('the sources are formatted (mvn spotless:apply formats them)', { timeout: buildTimeoutMs }, async () => {
   await runMaven('spotless:check');
