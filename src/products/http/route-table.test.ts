@@ -44,7 +44,7 @@ describe('the schemas of requests', () => {
       'body.list has no maxItems',
       'body.map has no maxProperties',
       'the key of body.map has no kind',
-      'body.map.^.*$ has no kind',
+      'body.map.^[\\s\\S]*$ has no kind',
     ]);
   });
 
