@@ -117,8 +117,7 @@ def test_a_failed_test_has_the_report_of_its_cluster_from_before_the_teardown(py
     result = pytester.runpytest_subprocess("-rN")
 
     result.assert_outcomes(failed=4, errors=1)
-    topics = ["setup", "shared", "own", *(["block"] if sys.version_info >= (3, 11) else [])]
-    assert re.findall(r"topic (\w+): 0 records", result.stdout.str()) == topics
+    assert re.findall(r"topic (\w+): 0 records", result.stdout.str()) == ["setup", "shared", "own", "block"]
 
 
 if hasattr(signal, "SIGALRM"):

@@ -1,13 +1,10 @@
-from __future__ import annotations
-
 import json
 import os
-import sys
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar, Union, cast
+from typing import Any, Literal, Self, TypedDict, Unpack, cast
 from urllib.parse import quote
 
 from ._connections import Connections
@@ -18,14 +15,11 @@ from ._program import ClusterProcess
 from ._records import Position, Record, decode_record, encode, encode_value, names_schema
 from ._services import Service, Services
 
-if TYPE_CHECKING:
-    from typing_extensions import Self, Unpack
-
-Topics = Union[Sequence[str], Mapping[str, Union[int, Mapping[str, Any]]]]
+type Topics = Sequence[str] | Mapping[str, int | Mapping[str, Any]]
 """Topic names, or for each name the number of partitions or a dict: `{"orders": 3, "bills": {"config": {...}}}`."""
 
-_Schema = Union[str, "os.PathLike[str]", Mapping[str, Any]]
-Schemas = Mapping[str, Union[_Schema, Sequence[_Schema]]]
+type _Schema = str | os.PathLike[str] | Mapping[str, Any]
+type Schemas = Mapping[str, _Schema | Sequence[_Schema]]
 """For each subject a file, a dict or a list of versions: `{"orders-value": "order.avsc", "a": {"schema": {...}}}`."""
 
 _MAX_WAIT_MS = 10_000
@@ -43,8 +37,6 @@ _WORDING = {
     "repeatAdvice": "Create all its state in the test or in function fixtures, and use waits instead of pauses.",
 }
 """The words of Python, for the reports of `kafka_explore`."""
-
-_Store = TypeVar("_Store")
 
 
 class ClusterOptions(TypedDict, total=False):
@@ -100,7 +92,7 @@ class KafkaCluster:
         try:
             # Add the report now, because pytest sees the failure only after the cluster has closed.
             is_failure = not isinstance(error, (KeyboardInterrupt, SystemExit, GeneratorExit))
-            if sys.version_info >= (3, 11) and error is not None and is_failure:
+            if error is not None and is_failure:
                 error.add_note(self.report())
         finally:
             self.close()
@@ -382,7 +374,7 @@ class KafkaCluster:
         found = self._running().call("requests", filter=selection)
         return [RecordedRequest(client_id=each.pop("clientId"), **each) for each in found]
 
-    def database(self, store: _Store, *, error: Callable[[], BaseException] | None = None) -> _Store:
+    def database[Store](self, store: Store, *, error: Callable[[], BaseException] | None = None) -> Store:
         """Wraps an object that stands for the service's database, such as a dict. Give the result to the service.
 
         During the fault "database-outage" of `kafka_explore`, its calls raise ConnectionError, or `error()`.
@@ -392,7 +384,7 @@ class KafkaCluster:
             return store
         process = self._running()
         process.call("addDatabase")
-        return cast(_Store, wrap_database(store, lambda: bool(process.call("useDatabase", access="object")), error))
+        return cast(Store, wrap_database(store, lambda: bool(process.call("useDatabase", access="object")), error))
 
     def proxy(self, address: str) -> str:
         """Puts a TCP proxy in front of the service's database server, for the fault "database-outage".

@@ -1,7 +1,5 @@
 """Keeps HTTP connections open between requests, so that a loop of writes neither runs out of ports nor repeats TLS."""
 
-from __future__ import annotations
-
 import os
 import selectors
 import ssl

@@ -1,7 +1,5 @@
 """Lets `explore` fail the calls to an object that stands for a database."""
 
-from __future__ import annotations
-
 import inspect
 import threading
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The marker `kafka_explore`: runs a test with its fixtures once for each fault. The cluster's process decides."""
 
-from __future__ import annotations
-
 import logging
 import sys
 import threading

@@ -1,7 +1,5 @@
 """Injected faults, and the requests of clients."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from dataclasses import dataclass
 from typing import Any, Literal

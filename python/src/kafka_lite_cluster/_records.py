@@ -1,7 +1,5 @@
 """Records, and their JSON form in the HTTP API."""
 
-from __future__ import annotations
-
 import base64
 import json
 from dataclasses import dataclass, field

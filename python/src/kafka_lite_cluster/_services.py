@@ -1,19 +1,17 @@
 """The services of a test, which `explore` stops and starts."""
 
-from __future__ import annotations
-
 import asyncio
 import subprocess
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from contextlib import AbstractAsyncContextManager, AbstractContextManager, ExitStack, contextmanager, suppress
-from typing import Any, Union
+from typing import Any
 
 from ._errors import ClusterError
 from ._program import ClusterProcess
 
-Service = Callable[[], Union[AbstractContextManager[Any], AbstractAsyncContextManager[Any], Callable[[], object]]]
+type Service = Callable[[], AbstractContextManager[Any] | AbstractAsyncContextManager[Any] | Callable[[], object]]
 """Starts a service. It returns a context manager, an asynchronous one, a `Popen`, or a function that stops it."""
 
 _STOP_SECONDS = 15

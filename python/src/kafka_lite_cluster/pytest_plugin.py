@@ -1,7 +1,5 @@
 """The fixtures `kafka`, `kafka_cluster` and `kafka_options`. pytest loads this plugin when the package is installed."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator
 from contextlib import ExitStack, suppress
 from typing import Any
@@ -72,7 +70,7 @@ class _ClusterHooks:
                 _reset_once(item, cluster, additions)
 
     @pytest.hookimpl(hookwrapper=True)
-    def pytest_fixture_setup(self, fixturedef: pytest.FixtureDef[object]) -> Generator[None, Any, None]:
+    def pytest_fixture_setup(self, fixturedef: pytest.FixtureDef[object]) -> Generator[None, Any]:
         self._reset_early()
         outcome = yield
         if outcome.excinfo is None and isinstance(outcome.get_result(), KafkaCluster):
@@ -82,7 +80,7 @@ class _ClusterHooks:
         self._clusters.pop(fixturedef, None)
 
     @pytest.hookimpl(hookwrapper=True)
-    def pytest_runtest_makereport(self, item: pytest.Item) -> Generator[None, Any, None]:
+    def pytest_runtest_makereport(self, item: pytest.Item) -> Generator[None, Any]:
         """pytest calls this before the teardown, so the application is still in its group."""
         report = (yield).get_result()
         exploration = item.stash.get(exploration_key, None)

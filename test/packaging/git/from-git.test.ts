@@ -5,6 +5,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { programVersion } from '#platform';
+import { findPython } from '../../../packaging/find-python.ts';
 import { codeBlocksOf } from '../../support/pages.ts';
 import { run, runSuccessfully } from '../../support/processes.ts';
 import { installRuntime, type Runtime, userEnvironment } from '../package/user-project.ts';
@@ -85,7 +86,7 @@ describe('an installation from a git URL', { timeout: timeoutMs }, () => {
     const cwd = newProject();
     const [git] = (await runSuccessfully('sh', ['-c', 'command -v git'])).split('\n');
     const programs = join(cwd, 'venv', 'bin');
-    await runSuccessfully('python3', ['-m', 'venv', 'venv'], { cwd, timeoutMs });
+    await runSuccessfully(findPython(), ['-m', 'venv', 'venv'], { cwd, timeoutMs });
     // Node.js and git may be in the same folder.
     mkdirSync(join(cwd, 'bin'));
     writeFileSync(join(cwd, 'bin', 'git'), `#!/bin/sh\nPATH='${process.env['PATH']}' exec '${git}' "$@"\n`, { mode: 0o755 });

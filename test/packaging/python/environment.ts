@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { findPython } from '../../../packaging/find-python.ts';
 import { type ProgramResult, run, runSuccessfully } from '../../support/processes.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
@@ -28,7 +29,7 @@ export async function installWheel(pipArgs: readonly string[] = []): Promise<Pyt
   let wheel: string;
   try {
     mkdirSync(directory);
-    await runSuccessfully(process.env['PYTHON'] ?? (isWindows ? 'python' : 'python3'), ['-m', 'venv', join(temporary, 'venv')]);
+    await runSuccessfully(findPython(), ['-m', 'venv', join(temporary, 'venv')]);
     const build = [join(root, 'packaging', 'build-wheel.ts'), temporary];
     const printed = await runSuccessfully(process.execPath, build, { env: { PYTHON: pathOf('python') }, timeoutMs });
     wheel = printed.trim().split('\n').at(-1)!;
