@@ -44,7 +44,7 @@ export class SlowDisks {
    */
   static async build(directory: string, usualDelayMs: number): Promise<SlowDisks> {
     const disks = new SlowDisks(directory, usualDelayMs);
-    await runSuccessfully('cc', ['-shared', '-fPIC', '-o', disks.#library, source, '-ldl']);
+    await runSuccessfully('cc', ['-std=c23', '-shared', '-fPIC', '-o', disks.#library, source, '-ldl']);
     const env = disks.attach('probe');
     disks.setDelay('probe', probeDelayMs);
     const fastestMs = Number(await runSuccessfully(process.execPath, ['--eval', syncProbe, join(directory, 'probe')], { env }));

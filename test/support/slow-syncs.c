@@ -10,19 +10,19 @@
 #include <time.h>
 #include <unistd.h>
 
-static const long long poll_us = 20000;
+constexpr long long poll_us = 20000;
 
-static long long now_us(void) {
+static long long now_us() {
   struct timespec now;
   clock_gettime(CLOCK_MONOTONIC, &now);
   return now.tv_sec * 1000000LL + now.tv_nsec / 1000;
 }
 
 // Abort without a delay, because a test would otherwise pass on a fast disk.
-static long long read_delay_us(void) {
+static long long read_delay_us() {
   long long delay_ms;
   FILE *file = fopen(getenv("SYNC_DELAY_FILE"), "re");
-  if (file == NULL || fscanf(file, "%lld", &delay_ms) != 1) {
+  if (file == nullptr || fscanf(file, "%lld", &delay_ms) != 1) {
     perror("cannot read $SYNC_DELAY_FILE");
     abort();
   }
@@ -31,13 +31,13 @@ static long long read_delay_us(void) {
 }
 
 // Read the delay again and again, so that a change also applies to the calls that are already waiting.
-static void wait_for_disk(void) {
+static void wait_for_disk() {
   long long start_us = now_us(), remaining_us;
   while ((remaining_us = start_us + read_delay_us() - now_us()) > 0) usleep(remaining_us < poll_us ? remaining_us : poll_us);
 }
 
 // O_SYNC includes the bit of O_DSYNC.
-static int is_write_through(int file) {
+static bool is_write_through(int file) {
   int flags = fcntl(file, F_GETFL);
   return flags != -1 && (flags & O_DSYNC) != 0;
 }
@@ -46,13 +46,13 @@ static int is_write_through(int file) {
 #define DELAY(result, name, parameters, arguments, condition) \
   result name parameters {                                    \
     static result(*original) parameters;                      \
-    if (original == NULL) original = dlsym(RTLD_NEXT, #name); \
+    if (!original) original = dlsym(RTLD_NEXT, #name);        \
     if (condition) wait_for_disk();                           \
     return original arguments;                                \
   }
 
-DELAY(int, fsync, (int file), (file), 1)
-DELAY(int, fdatasync, (int file), (file), 1)
+DELAY(int, fsync, (int file), (file), true)
+DELAY(int, fdatasync, (int file), (file), true)
 // Apache Kafka syncs its indexes with msync.
 DELAY(int, msync, (void *start, size_t size, int flags), (start, size, flags), flags & MS_SYNC)
 DELAY(ssize_t, write, (int file, const void *bytes, size_t size), (file, bytes, size), is_write_through(file))
