@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import type { TestProject } from 'vitest/node';
 import manifest from '../../../package.json' with { type: 'json' };
+import { findPython } from '../../../packaging/find-python.ts';
 import { mainArtifact, nodeArtifact } from '../../../packaging/maven-artifacts.ts';
 import { installationOf } from '../../support/installed-program.ts';
 import { runSuccessfully } from '../../support/processes.ts';
@@ -56,8 +57,8 @@ async function installPackage(folder: string): Promise<string> {
 async function installWheel(folder: string): Promise<string> {
   const target = join(folder, 'python');
   await runSuccessfully(process.execPath, [join(root, 'packaging', 'build-wheel.ts'), folder], { timeoutMs });
-  const flags = ['--platform=manylinux_2_28_aarch64', '--python-version=3.11', '--only-binary=:all:', '--no-compile', `--target=${target}`];
-  await runSuccessfully('python3', ['-m', 'pip', 'install', '--quiet', ...flags, ...globSync(join(folder, '*.whl'))], { timeoutMs });
+  const flags = ['--platform=manylinux_2_28_aarch64', '--only-binary=:all:', '--no-compile', `--target=${target}`];
+  await runSuccessfully(findPython(), ['-m', 'pip', 'install', '--quiet', ...flags, ...globSync(join(folder, '*.whl'))], { timeoutMs });
   return target;
 }
 
