@@ -18,7 +18,7 @@ updates:
     allow:
       - dependency-name: com.google.code.gson:gson
   - package-ecosystem: github-actions
-    directory: /
+    directories: [/, /.github/actions/toolchains]
     schedule: { interval: weekly }
     cooldown: { default-days: 7 }
     groups:

@@ -35,11 +35,9 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 26, package-manager-cache: false }
-      - if: env.INSTALLS == 'true' && (matrix.group == 'clients' || env.MODE)
-        uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with: { go-version-file: test/compatibility/clients/go/go.mod, cache: false }
-      - if: env.INSTALLS == 'true' && (matrix.group == 'clients' || env.MODE)
-        uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      - if: env.INSTALLS == 'true'
+        uses: ./.github/actions/toolchains
+        with: { names: java python go rust gcc }
       # The cache has downloads and builds, and no results of tests. A release uses no cache, so that no other run can influence it.
       - if: ${{ !inputs.release }}
         uses: actions/cache@668228422ae6a00e4ad889ee87cd7109ec5666a7 # v5.0.4
@@ -51,7 +49,7 @@ jobs:
             test/compatibility/clients/.cache
           key: >-
             ${{ matrix.group }}${{ env.MODE }}-${{ hashFiles('package-lock.json', 'test/compatibility/clients/install.sh',
-            'test/compatibility/clients/*/pom.xml', 'test/compatibility/clients/*/requirements.txt', 'test/compatibility/clients/go/go.sum',
+            'test/compatibility/clients/*/pom.xml', 'test/compatibility/clients/*/requirements.txt', 'test/compatibility/clients/go/go.sum', '.python-version',
             'test/compatibility/clients/*/package.json', 'test/compatibility/clients/linters/*/*', 'java/**/pom.xml', 'test/packaging/java/*/pom.xml') }}
       - if: env.INSTALLS != 'true'
         run: bash .ci/run ${MODE:+"$MODE"} ${{ matrix.group }}
@@ -71,8 +69,8 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 26, package-manager-cache: false }
-      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with: { go-version-file: test/compatibility/clients/go/go.mod, cache: false }
+      - uses: ./.github/actions/toolchains
+        with: { names: java python go }
       - run: sudo apt-get update && sudo apt-get install -y kcat
       - run: npm ci
       - run: npm run test:install -- java kcat testcontainers

@@ -38,6 +38,8 @@ jobs:
           fi
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 26, package-manager-cache: false }
+      - uses: ./.github/actions/toolchains
+        with: { names: python }
       - run: npm ci
       - run: mkdir artifacts && npm run release:check --silent -- "${TAG:-v$(jq -r .version package.json)}" > artifacts/notes.md
         env:
@@ -160,8 +162,9 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 26, package-manager-cache: false }
+      - uses: ./.github/actions/toolchains
+        with: { names: java }
       - run: npm ci
-      # The runner has Maven and a JDK.
       - run: mvn -B -ntp -f java/parent package -Dplatforms=all -Dmaven.test.skip "-Drepository.url=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with: { name: maven, path: 'java/**/target/kafka-*.jar', if-no-files-found: error, overwrite: true, compression-level: 0 }
@@ -180,6 +183,8 @@ jobs:
     steps:
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with: { name: maven, path: maven }
+      - uses: actions/setup-java@d1374f8ac74474200d16ef8ecee22c7ae7a51880 # v6.3.0
+        with: { distribution: temurin, java-version: 25 }
       # The class path has Node.js for all platforms, as in Gradle, so the module must choose.
       - name: Start a cluster from the jars
         timeout-minutes: 10
@@ -189,12 +194,10 @@ jobs:
           mkdir jars
           find maven -name '*.jar' ! -name '*-sources.jar' ! -name '*-javadoc.jar' -exec cp {} jars ';'
           cat > Start.java <<'END'
-          class Start {
-              public static void main(String[] args) {
-                  try (var kafka = io.github.kafkalitecluster.TestCluster.builder().topic("test", 1).start()) {
-                      kafka.produce("test", "started");
-                      System.out.println(kafka.records("test", 1));
-                  }
+          void main() {
+              try (var kafka = io.github.kafkalitecluster.TestCluster.builder().topic("test", 1).start()) {
+                  kafka.produce("test", "started");
+                  IO.println(kafka.records("test", 1));
               }
           }
           END
@@ -254,6 +257,8 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with: { name: maven-resources, path: java }
+      - uses: ./.github/actions/toolchains
+        with: { names: java }
       # Maven packs the jars again, with the broker and Node.js from the job `jars`. So no npm package runs beside the secrets.
       - run: >-
           mvn -B -ntp -f java/parent -s java/parent/release-settings.xml -Prelease -Dexec.skip -Denforcer.skip -Dmaven.test.skip
