@@ -242,7 +242,8 @@ function includeThreadProgram(licenses: string[]): Plugin {
     name: 'include-thread-program',
     async load(id) {
       if (id !== moduleId('src/base/client/thread/program-source.ts')) return null;
-      return `export const programSource = ${JSON.stringify(await buildScript('src/base/client/thread/thread-program.ts', licenses))};`;
+      const { code } = await buildScript('src/base/client/thread/thread-program.ts', licenses);
+      return `export const programSource = ${JSON.stringify(code)};`;
     },
   };
 }
@@ -254,16 +255,17 @@ function includeAwsSdkAsText(licenses: string[]): Plugin {
     name: 'include-aws-sdk-as-text',
     async load(id) {
       if (id !== moduleId(file)) return null;
+      const { code, exports } = await buildScript(file, licenses);
       return `import { compileFunction } from 'node:vm';
         const sdk = {};
-        compileFunction(${JSON.stringify(await buildScript(file, licenses))}, ['exports', 'require'])(sdk, process.getBuiltinModule);
-        export const { parseSharedFiles, providers } = sdk;`;
+        compileFunction(${JSON.stringify(code)}, ['exports', 'require'])(sdk, process.getBuiltinModule);
+        export const { ${exports.join(', ')} } = sdk;`;
     },
   };
 }
 
 /** Bundles a module into one minified CommonJS script, and adds its list of licenses to `licenses`. */
-async function buildScript(file: string, licenses: string[]): Promise<string> {
+async function buildScript(file: string, licenses: string[]): Promise<Rolldown.OutputChunk> {
   const result = await build({
     configFile: false,
     root,
@@ -285,7 +287,7 @@ async function buildScript(file: string, licenses: string[]): Promise<string> {
   });
   const { output } = result as Rolldown.RolldownOutput;
   licenses.push(findLicenses(output));
-  return output[0].code;
+  return output[0];
 }
 
 /**
