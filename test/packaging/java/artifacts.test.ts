@@ -203,7 +203,8 @@ describe('the cache of the programs', { timeout: 120_000 }, () => {
 
   test.runIf(canMakeNamespaces)('serves another user if root has prepared it in a read-only home', async () => {
     using project = new JavaProject();
-    const options = [`-Duser.home=${project.directory}`, `-Djava.io.tmpdir=${join(project.directory, 'missing')}`];
+    // The temporary directory is read-only too, so only the prepared cache can work.
+    const options = [`-Duser.home=${project.directory}`, `-Djava.io.tmpdir=${project.directory}`];
     await project.run('java', [...options, ...roundTrip(mainJar, nodeJar)], { KAFKA_LITE_CACHE: undefined });
 
     expect(await runAsStranger(project, options, { KAFKA_LITE_CACHE: undefined })).toEqual(success);
