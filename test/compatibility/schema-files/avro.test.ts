@@ -82,7 +82,7 @@ test('each Avro file, except an oversized one, registers with its imports as ref
   });
 
   const tooLarge = 'acryl_datahub: datahub/metadata/schema.avsc';
-  expect(failures).toEqual({ [tooLarge]: expect.stringContaining('has 1093856 characters, but the limit is 1000000') });
+  expect(failures).toEqual({ [tooLarge]: expect.stringContaining('has 1228722 characters, but the limit is 1000000') });
   const withoutIndentation = files.find((file) => titleOf(file) === tooLarge)!.text.replace(/^ +/gm, '');
   expect(await registry.register(tooLarge, { schema: withoutIndentation })).toMatchObject({ version: 1 });
 }, 120_000);
