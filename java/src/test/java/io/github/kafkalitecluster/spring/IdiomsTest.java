@@ -28,12 +28,13 @@ import org.springframework.kafka.test.context.EmbeddedKafka;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
+/** Not inside the test class, because Spring would then apply it to the nested tests, which have their own annotation. */
+@TestConfiguration(proxyBeanMethods = false)
+@KafkaCluster(topics = "orders")
+class WithKafka {}
+
 /** The habits of tests that come from {@code @EmbeddedKafka} or from Testcontainers. */
 class IdiomsTest {
-    @TestConfiguration(proxyBeanMethods = false)
-    @KafkaCluster(topics = "orders")
-    static class WithKafka {}
-
     @SpringBootTest
     abstract static class Orders {
         @Autowired TestCluster kafka;
