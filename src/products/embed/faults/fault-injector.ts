@@ -6,7 +6,7 @@ import type { ClientActivity } from './client-activity.ts';
 import { createErrorResponse, isIncrementalFetch } from './error-response.ts';
 import { ActiveFault, type Fault, type Injection } from './fault.ts';
 import { type RecordedRequest, type RequestFilter, RequestRecorder } from './recorded-requests.ts';
-import { topicsInRequest } from './selection.ts';
+import { type Fields, splitRequest, topicsInRequest } from './selection.ts';
 import { SharePartitions, withRequest } from './share-partitions.ts';
 
 /** Injects faults into the requests of a cluster, and stores the requests of clients. */
@@ -85,7 +85,7 @@ export class FaultInjector {
     const selectsTopic = this.#injections.some(({ fault }) => fault.topic !== undefined);
     const received = isFromBroker ? sent : this.#sharePartitions.listAll(sent, selectsTopic);
     const isInSession = isIncrementalFetch(received);
-    const activeFaults = this.#injections.filter((fault) => fault.matches(broker, received, this.#nameOf, { isFromBroker, isInSession }));
+    const activeFaults = this.#faultsFor(broker, received, { isFromBroker, isInSession });
     const earlierRequest = this.#delayed.get(received.connection);
     if (!isFromBroker) this.#recorded.record(this.#clock.now(), broker, sent, topics, activeFaults);
     if (activeFaults.length === 0 && earlierRequest === undefined) return received.serve();
@@ -95,6 +95,24 @@ export class FaultInjector {
     const delayMs = activeFaults.reduce((sum, { fault }) => sum + (fault.delayMs ?? 0), 0);
     if (delayMs === 0 && earlierRequest === undefined) return this.#applyFault(received, activeFaults);
     return this.#delay(received, activeFaults, delayMs, earlierRequest);
+  }
+
+  /**
+   * Returns the faults that affect a request: all delays, and the earliest error or drop for each of its parts. Later ones wait for another
+   * request, so that no fault counts a hit that the client cannot see.
+   */
+  #faultsFor(broker: number, received: InterceptedRequest, from: Parameters<ActiveFault['matches']>[3]): ActiveFault[] {
+    let unaffected: InterceptedRequest | undefined = received;
+    return this.#injections.filter((active) => {
+      // A drop needs the whole request, and an error takes what the earlier ones have left.
+      if (active.kind === 'drop' && unaffected !== received) return false;
+      const part = active.kind === 'delay' ? received : unaffected;
+      if (part === undefined || !active.matches(broker, part, this.#nameOf, from)) return false;
+      if (active.kind === 'delay') return true;
+      const rest = active.kind === 'error' ? splitRequest(part.request as Fields, active.fault, this.#nameOf).rest : undefined;
+      unaffected = rest && withRequest(received, rest);
+      return true;
+    });
   }
 
   #delay(

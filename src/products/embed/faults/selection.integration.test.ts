@@ -72,6 +72,28 @@ test('faults for two partitions fail only these in a Produce request of kafkajs,
   ]);
 });
 
+test('faults for the same partition take turns, and only the one that the client sees counts a hit', async () => {
+  await commit();
+  const errors = ['OFFSET_METADATA_TOO_LARGE', error, 'NOT_COORDINATOR'] as const;
+  const faults = [
+    cluster.inject({ api: 'OffsetCommit', topic: 'orders', partition: 1, error: errors[0], times: 1 }),
+    cluster.inject({ api: 'OffsetCommit', topic: 'orders', partition: 1, error: errors[1], times: 1 }),
+  ];
+  const hits = () => faults.map((fault) => fault.hits);
+
+  expect([errorsOf((await commit()).topics), hits()]).toEqual([[['NONE', errors[0], 'NONE']], [1, 0]]);
+  expect([errorsOf((await commit()).topics), hits()]).toEqual([[['NONE', errors[1], 'NONE']], [1, 1]]);
+
+  faults.push(cluster.inject({ api: 'OffsetCommit', error: errors[2], times: 1 }));
+  faults.push(cluster.inject({ api: 'OffsetCommit', drop: true, times: 1 }));
+  faults.push(cluster.inject({ api: 'OffsetCommit', error, times: 1 }));
+  faults.push(cluster.inject({ api: 'OffsetCommit', delayMs: 1 }));
+  expect([errorsOf((await commit()).topics), hits()]).toEqual([[[errors[2], errors[2], errors[2]]], [1, 1, 1, 0, 0, 1]]);
+  await expect(commit()).rejects.toThrow();
+  expect(hits()).toEqual([1, 1, 1, 1, 0, 2]);
+  expect([errorsOf((await commit()).topics), hits()]).toEqual([[[error, error, error]], [1, 1, 1, 1, 1, 3]]);
+});
+
 test.each(['AddPartitionsToTxn', 'TxnOffsetCommit'] as const)('a fault for a partition fails %s of kafkajs only with it', async (api) => {
   const producer = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING }).producer({ transactionalId: api });
   await producer.connect();
