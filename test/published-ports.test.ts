@@ -15,7 +15,7 @@ test('all Docker examples publish ports only on the loopback interface', () => {
   );
 
   expect(published.length).toBeGreaterThan(6);
-  expect(published.filter((port) => !/: 127\.0\.0\.1:\d+:\d+$/.test(port))).toEqual([]);
+  expect(published.filter((port) => !/: 127\.0\.0\.1:[\d-]+:[\d-]+$/.test(port))).toEqual([]);
 });
 
 test('Grafana in compose.yaml gives anonymous users only the Viewer role, and creates no default admin', () => {
