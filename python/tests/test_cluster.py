@@ -261,7 +261,7 @@ def test_a_directory_keeps_records_and_close_ends_the_cluster_despite_a_fork(tmp
     with KafkaCluster(directory=tmp_path, topics=["orders"]) as kafka:
         kafka.produce("orders", "paid")
         process = kafka._running()._process
-        pool = multiprocessing.Pool(1)
+        pool = multiprocessing.get_context("fork" if hasattr(os, "fork") else None).Pool(1)
     pool.terminate()
 
     assert process.returncode == 0
