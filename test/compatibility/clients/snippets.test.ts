@@ -25,7 +25,8 @@ const programsOf = (page: string) => {
     };
   });
 };
-const programs = programsOf('docs/clients.md');
+// A block of text shows output.
+const programs = programsOf('docs/clients.md').filter(({ language }) => language !== 'text');
 
 /** The scripts that Apache Kafka ships next to its jars. */
 const scripts = {
