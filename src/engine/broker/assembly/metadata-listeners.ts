@@ -44,12 +44,16 @@ function listenToImages({
     access.clientLogins.applyCredentials(image.scramCredentials);
     opened.quotas.apply(image);
 
+    // New broker configs reach the logs over several ticks. The old size limit must not act on a mix of old and new configs.
+    const { retention } = opened.logDirectory;
+    if (delta.configs.some(({ resource }) => resource === 'broker')) replicaManager.afterConfigChanges(() => retention.suspendTotalSize());
+
     // Update the replicas before the catch-up check, the backup and the features, because those parts use the replicas. The leader and
     // follower roles start to change here.
     replicaManager.apply(image, delta);
     // The limit waits for the topic configs, because an earlier change may have protected a topic from it.
     const totalSize = parseTotalSize(configs.broker(image, 'log.retention.total.size'));
-    replicaManager.afterConfigChanges(() => opened.logDirectory.retention.setTotalSize(totalSize));
+    replicaManager.afterConfigChanges(() => retention.setTotalSize(totalSize));
     for (const server of servers) server.updateLimits(readConnectionLimits(configs, image, server.listener.name));
     // Count ISR changes and elections only after this broker has registered. Before that, it replays old changes from the metadata log.
     if (membership.isRegisteredIn(image)) monitoring.telemetry.changes.note(delta, image);

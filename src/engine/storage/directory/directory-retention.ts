@@ -50,6 +50,7 @@ export class DirectoryRetention implements SizeLimits {
   /** Monotonic time of {@link start}. */
   #startedAt = Number.NEGATIVE_INFINITY;
   #totalSize: TotalSize | undefined;
+  #isTotalSizeSuspended = false;
   #status: TotalSizeStatus | undefined;
 
   constructor(options: DirectoryRetentionOptions) {
@@ -77,7 +78,14 @@ export class DirectoryRetention implements SizeLimits {
   setTotalSize(size: TotalSize | undefined): void {
     const before = this.totalBytes;
     this.#totalSize = size;
-    if (this.totalBytes !== before && this.#isRunning) void this.check();
+    const wasSuspended = this.#isTotalSizeSuspended;
+    this.#isTotalSizeSuspended = false;
+    if ((wasSuspended || this.totalBytes !== before) && this.#isRunning) void this.check();
+  }
+
+  /** Keeps log.retention.total.size from deleting records until the next call of {@link setTotalSize}. */
+  suspendTotalSize(): void {
+    this.#isTotalSizeSuspended = true;
   }
 
   /** From now on, size limits apply without a call of {@link applyToAll}. */
@@ -134,7 +142,7 @@ export class DirectoryRetention implements SizeLimits {
       await this.#host.clock.nextTurn();
       if (!this.#isRunning) return;
       // Use the caps in the same tick, so that no record is deleted because of a limit or a size that has changed since.
-      const caps = this.totalBytes === undefined ? undefined : findSizeCaps(logs, this.totalBytes);
+      const caps = this.totalBytes === undefined || this.#isTotalSizeSuspended ? undefined : findSizeCaps(logs, this.totalBytes);
       const due = [...logs].filter((log) => !handled.has(log) && log.exceedsSizeLimit(caps?.get(log)));
       isComplete = due.length <= parallelDeletions;
       const deletions = due.slice(0, parallelDeletions).map((log) => {
