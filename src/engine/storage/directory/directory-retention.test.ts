@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { silentLogger } from '#platform';
 import { defaultLogConfig, type LogConfig } from '../format/log-config.ts';
 import type { LogDirectoryOptions, PartitionLog } from '../index.ts';
@@ -187,4 +187,20 @@ test('a limit above the space of the disk causes a warning', async () => {
   await settle();
 
   expect(directory.retention.status?.problem).toMatch(/is too high: the disk is full when the logs take 18/);
+});
+
+test('a volume that reports a size of 0 accepts records, and a share of it is no limit', async () => {
+  const { directory, create, write, settle, world } = await start();
+  const log = await create('busy');
+  await write(log, 1);
+  vi.spyOn(world.disk, 'totalBytes').mockReturnValue(0);
+  vi.spyOn(world.disk, 'freeBytes').mockReturnValue(0);
+  await world.clock.advance(250);
+
+  directory.retention.setTotalSize({ shareOfDisk: 0.7 });
+  await settle();
+
+  expect(log.logStartOffset).toBe(0n);
+  await write(log, 1);
+  expect(log.logEndOffset).toBe(32n);
 });

@@ -50,7 +50,7 @@ export function findFullVolume(
     const { disk } = need;
     let existing = need.path;
     while (disk.stat(existing) === undefined && directoryOf(existing) !== existing) existing = directoryOf(existing);
-    return { ...need, free: disk.freeBytes(existing), total: disk.totalBytes(existing) };
+    return { ...need, ...measureVolume(disk, existing) };
   });
   for (const { disk, free, total } of measured) {
     if (free === undefined || total === undefined) continue;
@@ -61,6 +61,12 @@ export function findFullVolume(
     if (neededBytes > availableBytes) return { paths: neighbors.map(({ path }) => path), neededBytes, availableBytes };
   }
   return undefined;
+}
+
+/** The free and the total bytes of a volume; undefined if they are unknown. A volume without a fixed size, such as ramfs, reports 0. */
+function measureVolume(disk: Disk, path: string): { free: number | undefined; total: number | undefined } {
+  const total = disk.totalBytes(path);
+  return total === 0 ? { free: undefined, total: undefined } : { free: disk.freeBytes(path), total };
 }
 
 function reservedBytesOf(totalBytes: number): number {
@@ -110,9 +116,10 @@ export class FreeSpace {
 
   /** Measures the free space with statfs. @param now monotonic milliseconds */
   readFromSystem(now: number): void {
-    this.#freeBytes = this.#disk.freeBytes(this.#path);
+    const { free, total } = measureVolume(this.#disk, this.#path);
+    this.#freeBytes = free;
     this.#promisedBytes = this.#unwrittenBytes();
-    this.#totalBytes = this.#disk.totalBytes(this.#path);
+    this.#totalBytes = total;
     this.#level = this.#levelAt(now);
   }
 
