@@ -89,3 +89,15 @@ test('doctor warns when protected records approach the limit', { timeout: 60_000
 
   await expect.poll(() => run('doctor'), poll).toMatch(/^warn {2}Size limit of broker 2: .* has too little to delete.*\n.*full-disk\.md/m);
 });
+
+test('a change that ends the protection of a topic names the records that the limit would delete', async () => {
+  const lossesOf = async (config: Record<string, string>) => (await api.checkTopicConfig({ topic: 'kept', config })).losses;
+  expect(await lossesOf({ 'retention.ms': '86400000' })).toEqual([]);
+
+  await fill('kept', 10);
+
+  expect(await lossesOf({ 'retention.ms': '86400000' })).toEqual([
+    `the oldest records of topic kept, if it is among the largest, because the logs of brokers 1, 2 and 3 exceed ${limit}`,
+  ]);
+  expect(await lossesOf({ 'retention.ms': '-1', 'segment.bytes': '2097152' })).toEqual([]);
+});

@@ -9,8 +9,8 @@ import {
   requestSettings,
   type SettingsOwner,
 } from '#client';
-import { parseTotalSize } from '#metadata';
-import { explainSetting, formatBytes, formatRecordBound, pluralize } from '#text';
+import { isInternalTopic, parseTotalSize } from '#metadata';
+import { explainSetting, formatBrokerIds, formatBytes, formatRecordBound, pluralize } from '#text';
 import { resolveBrokerSetting } from './broker-defaults.ts';
 import { countRecords, readPartitionTotals } from './topic-totals.ts';
 
@@ -24,6 +24,8 @@ type Lookup = (setting: string) => string | null | undefined;
 /** What a change newly deletes in a topic. A limit is infinite unless the change lowers it. */
 interface Limits {
   readonly compacts: boolean;
+  /** Whether log.retention.total.size may shorten the topic after the change, but not before. */
+  readonly endsProtection: boolean;
   readonly ms: number;
   readonly bytes: number;
 }
@@ -42,26 +44,65 @@ export async function findSettingLosses(cluster: Cluster, owner: SettingsOwner, 
 async function findTotalSizeLosses(cluster: Cluster, owner: SettingsOwner, changes: Changes): Promise<string[]> {
   await cluster.refresh([]);
   const losses = affectedBrokers(cluster, owner).map(async (id) => {
-    const settings = await requestSettings(cluster, { kind: 'broker', name: String(id) });
-    const [before, after] = [{}, { [ownSourceOf(owner)]: changes }].map((replacements) =>
-      parseTotalSize(resolveBrokerSetting(settings, totalSizeSetting, replacements)?.trim() ?? '-1'),
-    );
-    if (after === undefined) return [];
-    const [directory] = (await ifAvailable(() => describeLogDirectories(cluster, id))) ?? [];
+    const excess = await findExcess(cluster, id, owner, changes);
+    if (excess === undefined) return [];
     const records = `the oldest records of the largest topics on broker ${id}`;
-    if (directory === undefined) return `${records}, if its logs exceed the limit`;
-    const bytesOf = (size: typeof after) => ('bytes' in size ? size.bytes : size.shareOfDisk * Number(directory.totalBytes));
-    const used = directory.topics.flatMap(({ partitions }) => partitions).reduce((sum, each) => sum + Number(each.partitionSize), 0);
-    const limit = bytesOf(after);
-    // A share of a disk whose size is unknown (-1) is no limit.
-    if (limit < 0 || used <= limit || (before !== undefined && bytesOf(before) <= limit)) return [];
-    return `${records}, to shrink its logs from ${formatBytes(used)} to ${formatBytes(limit)}`;
+    if (excess === 'unknown') return `${records}, if its logs exceed the limit`;
+    const { usedBytes, limitBytes, isLowered } = excess;
+    return isLowered ? `${records}, to shrink its logs from ${formatBytes(usedBytes)} to ${formatBytes(limitBytes)}` : [];
   });
   return (await Promise.all(losses)).flat();
 }
 
+/**
+ * Compares the logs of a broker with the log.retention.total.size that it has after a change.
+ * @returns undefined if the logs are within the limit, or there is no limit
+ */
+async function findExcess(
+  cluster: Cluster,
+  broker: number,
+  owner: SettingsOwner,
+  changes: Changes,
+): Promise<{ usedBytes: number; limitBytes: number; isLowered: boolean } | 'unknown' | undefined> {
+  const settings = await requestSettings(cluster, { kind: 'broker', name: String(broker) });
+  const [before, after] = [{}, { [ownSourceOf(owner)]: changes }].map((replacements) =>
+    parseTotalSize(resolveBrokerSetting(settings, totalSizeSetting, replacements)?.trim() ?? '-1'),
+  );
+  if (after === undefined) return undefined;
+  const [directory] = (await ifAvailable(() => describeLogDirectories(cluster, broker))) ?? [];
+  if (directory === undefined) return 'unknown';
+  const bytesOf = (size: typeof after) => ('bytes' in size ? size.bytes : size.shareOfDisk * Number(directory.totalBytes));
+  const usedBytes = directory.topics.flatMap(({ partitions }) => partitions).reduce((sum, each) => sum + Number(each.partitionSize), 0);
+  const limitBytes = bytesOf(after);
+  // A share of a disk whose size is unknown (-1) is no limit.
+  if (limitBytes < 0 || usedBytes <= limitBytes) return undefined;
+  return { usedBytes, limitBytes, isLowered: before === undefined || bytesOf(before) > limitBytes };
+}
+
+/** Lists the topics that lose their protection from log.retention.total.size on a broker whose logs exceed that limit. */
+async function findUnprotectedLosses(
+  cluster: Cluster,
+  owner: SettingsOwner,
+  changes: Changes,
+  topics: readonly KnownTopic[],
+): Promise<string[]> {
+  const brokers = affectedBrokers(cluster, owner).filter((id) => topics.some((topic) => hasReplicaOn(topic, id)));
+  const excesses = await Promise.all(brokers.map((id) => ifAvailable(() => findExcess(cluster, id, owner, changes))));
+  const exceeding = brokers.filter((_, index) => typeof excesses[index] === 'object');
+  return topics.flatMap((topic) => {
+    const ids = exceeding.filter((id) => hasReplicaOn(topic, id));
+    if (ids.length === 0) return [];
+    return `the oldest records of topic ${topic.name}, if it is among the largest, because the logs of ${formatBrokerIds(ids)} exceed ${totalSizeSetting}`;
+  });
+}
+
+function hasReplicaOn({ partitions }: KnownTopic, broker: number): boolean {
+  return partitions.some(({ replicas }) => replicas.includes(broker));
+}
+
 function affectedBrokers(cluster: Cluster, owner: SettingsOwner): number[] {
-  return owner.name === '' ? cluster.metadata.brokers.all().flatMap(({ id, fenced }) => (fenced ? [] : id)) : [Number(owner.name)];
+  if (owner.kind === 'broker' && owner.name !== '') return [Number(owner.name)];
+  return cluster.metadata.brokers.all().flatMap(({ id, fenced }) => (fenced ? [] : id));
 }
 
 async function findTopicLosses(cluster: Cluster, owner: SettingsOwner, changes: Changes): Promise<string[]> {
@@ -101,6 +142,9 @@ async function findTopicLosses(cluster: Cluster, owner: SettingsOwner, changes: 
       compacts && `all but the latest record of each key in topic ${name}. New records without a key are rejected`,
     ].filter((loss) => loss !== false);
   });
+  const hasRecords = ({ name }: KnownTopic) => totals.get(name)?.some((partition) => countRecords(partition) !== 0n);
+  const unprotected = topics.filter((topic) => limitsOf(topic)?.endsProtection && !isInternalTopic(topic.name) && hasRecords(topic));
+  losses.push(...(await findUnprotectedLosses(cluster, owner, changes, unprotected)));
   return topics.every(limitsOf) ? losses : [...losses, 'possibly records of topics whose settings you may not read'];
 }
 
@@ -131,10 +175,10 @@ async function compareBrokers(
     deletingSettings,
     'topic',
   );
-  return ({ name, partitions }) => {
-    const own = overrides.get(name);
+  return (topic) => {
+    const own = overrides.get(topic.name);
     const all = brokers
-      .filter(({ id }) => owner.name === '' || partitions.some(({ replicas }) => replicas.includes(id)))
+      .filter(({ id }) => owner.name === '' || hasReplicaOn(topic, id))
       .map(({ before, after }) =>
         compare(
           (each) => own?.get(each) ?? before.get(each),
@@ -143,6 +187,7 @@ async function compareBrokers(
       );
     const limits = {
       compacts: all.some(({ compacts }) => compacts),
+      endsProtection: all.some(({ endsProtection }) => endsProtection),
       ms: Math.min(...all.map(({ ms }) => ms)),
       bytes: Math.min(...all.map(({ bytes }) => bytes)),
     };
@@ -155,7 +200,12 @@ function compare(before: Lookup, after: Lookup): Limits {
   const limit = (lookup: Lookup, name: string) =>
     has(lookup, 'delete') && Number(lookup(name) ?? -1) >= 0 ? Number(lookup(name)) : Number.POSITIVE_INFINITY;
   const lowered = (name: string) => (limit(after, name) < limit(before, name) ? limit(after, name) : Number.POSITIVE_INFINITY);
-  return { compacts: has(after, 'compact') && !has(before, 'compact'), ms: lowered('retention.ms'), bytes: lowered('retention.bytes') };
+  return {
+    compacts: has(after, 'compact') && !has(before, 'compact'),
+    endsProtection: Number.isFinite(limit(after, 'retention.ms')) && !Number.isFinite(limit(before, 'retention.ms')),
+    ms: lowered('retention.ms'),
+    bytes: lowered('retention.bytes'),
+  };
 }
 
 function isStricter({ compacts, ms, bytes }: Limits): boolean {
