@@ -22,9 +22,9 @@ export interface RequiredText {
   readonly pattern: TextPattern;
   /**
    * A record that contains one of these may match without the text. They are the common prefix of its JSON escape sequences, such as
-   * `\u00f6`, and its binary forms.
+   * `\u00f6`, its binary forms, and other spellings of its letters or digits. A regular expression applies to the bytes as Latin-1.
    */
-  readonly otherForms: readonly (string | Buffer)[];
+  readonly otherForms: readonly (string | Buffer | RegExp)[];
 }
 
 export interface RecordFilter {
@@ -110,7 +110,18 @@ function requireBytes(bytes: Buffer | undefined, otherForms: RequiredText['other
 function longestOf(texts: readonly string[]): RequiredText | undefined {
   const [longest = ''] = texts.toSorted((a, b) => b.length - a.length);
   const escapeStart = /["\\/\p{Cc}]/u.test(longest) ? '\\' : /^[ -~]*$/.test(longest) ? '\\u00' : '\\u';
-  return requireBytes(Buffer.from(longest), [escapeStart, ...binaryFormsOf(longest)]);
+  return requireBytes(Buffer.from(longest), [escapeStart, ...binaryFormsOf(longest), ...otherSpellingsOf(longest)]);
+}
+
+/** Returns signs that a record may have the letters or the number of a text in another spelling. */
+function otherSpellingsOf(text: string): (string | RegExp)[] {
+  return [
+    // The lower case of İ is i with a combining dot, and that of the Kelvin sign is k.
+    ...(/i(?:\u0307|$)/i.test(text) ? ['İ', '\\u0130'] : []),
+    ...(/k/i.test(text) ? ['\u212a', '\\u212'] : []),
+    // In engineering notation, such as 12.34E3, the point divides the digits.
+    ...(/^\d+$/.test(text) ? [/\d\d\.\d+e/i] : []),
+  ];
 }
 
 /**

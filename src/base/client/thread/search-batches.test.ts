@@ -195,3 +195,18 @@ test('filters see the decoded key and value, but keyBase64 sees the bytes', () =
   expect([filter.matches(record, decoded), filter.matches(record)]).toEqual([true, false]);
   expect(createRecordFilter({ key: '"alice"', contains: ['"alice"'] })!.matches(record, decoded)).toBe(true);
 });
+
+test.each<[FilterQuery, string]>([
+  [{ where: ['$.a=12340'] }, '12.34E+3'],
+  [{ where: ['$.a=-1234'] }, '-123.4e1'],
+  [{ contains: ['öğrenci'] }, '"ÖĞRENCİ"'],
+  [{ where: ['$.a~kişi'] }, '"\\u212ai\\u015fi"'],
+  [{ contains: ['şimdi'] }, '"\\u015eIMD\\u0130"'],
+  [{ where: ['$.a~300 k°é'] }, '"300 \u212a°é"'],
+])('a search for %j finds %s, although the bytes lack the text', (filter, source) => {
+  const value = `{"a":${source}}`;
+  const batches = buildRecordBatch({ records: [{ value: Buffer.from(value), timestamp: 1n }] });
+
+  expect(matches(filter, { value })).toBe(true);
+  expect(searchBatches({ batches, aborted: [], filter, offset: 0n, end: 1n, limit: 1, maxBytes: 1000 }).matches).toHaveLength(1);
+});

@@ -115,6 +115,8 @@ const everyPosition = (position: number) => position;
 
 /** Returns a function that finds the next byte position at which the filter may match. Records before that position can be skipped. */
 function createFinder({ requiredText }: RecordFilter, bytes: Buffer): (from: number) => number {
-  if (requiredText === undefined || requiredText.otherForms.some((form) => bytes.includes(form))) return everyPosition;
+  const isInBytes = (form: string | Buffer | RegExp) =>
+    typeof form === 'object' && 'test' in form ? form.test(bytes.toString('latin1')) : bytes.includes(form);
+  if (requiredText === undefined || requiredText.otherForms.some(isInBytes)) return everyPosition;
   return (from) => requiredText.pattern.indexIn(bytes, from);
 }
