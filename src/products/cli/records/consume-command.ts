@@ -87,6 +87,8 @@ async function consumeRanges(
 ): Promise<ExitCode> {
   const stopRequest = new StopRequest(cluster.clock);
   const isFollowing = plan.until === undefined;
+  // These two kinds of positions can be after the current end of a partition.
+  const mayWait = isFollowing || plan.until?.at === 'offset' || plan.until?.at === 'after beginning';
   const progress = await createProgressBar(topic, ranges, plan);
   const positions = new Map(ranges.map(({ partition, from }) => [partition, { from, at: from }]));
   let offsets = 0;
@@ -109,7 +111,7 @@ async function consumeRanges(
     offsets += Number(nextOffset - position.at);
     position.at = nextOffset;
     progress.at(plan.count === undefined ? offsets : plan.count - remaining);
-    return sink.isFull || isFollowing ? sink.flush() : undefined;
+    return sink.isFull || mayWait ? sink.flush() : undefined;
   };
   const reader = new TopicReader({
     cluster,

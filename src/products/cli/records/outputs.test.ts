@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { FakeCluster } from '#client/testing.ts';
@@ -86,4 +87,20 @@ test('on a terminal, consume --exit says that it has stopped at an open transact
   await run();
 
   expect(write.mock.calls.join('').match(/orders-0 ends at.*offset \d/g)).toEqual(['orders-0 ends at an open transaction, at offset 1']);
+});
+
+test.each(['5', '+5'])('consume prints the existing records while it waits for --until=%s', async (until) => {
+  const cluster = new FakeCluster();
+  cluster.addTopic('orders', 1);
+  cluster.append('orders', 0, { records: [{ value: Buffer.from('a') }] });
+  const { promise: stopped, resolve: stop } = Promise.withResolvers<void>();
+  const stream = new PassThrough();
+  const plan = { ...readConsumeFlags({ until }, { at: 'beginning' }), stopped };
+
+  const consuming = consumeTopic(cluster, 'orders', plan, createOutput('orders', plan), new ByteSink(stream));
+  const [printed] = await once(stream, 'data');
+  stop();
+  await consuming;
+
+  expect(String(printed)).toBe('a\n');
 });
