@@ -169,3 +169,11 @@ test('add() reports each full batch, so that records without a key move on to th
   expect(['a', 'b', 'c', 'd', 'e'].map((value) => instance.add(0, { value }))).toEqual([false, false, false, true, false]);
   await instance.flush();
 });
+
+test('if one partition is rejected and another may be written, the error says that the outcome is unknown', async () => {
+  scriptedResponses = ['INVALID_RECORD', 'REQUEST_TIMED_OUT'];
+  const instance = producer({ identity: undefined });
+  for (const partition of [0, 1]) instance.add(partition, { value: 'a' });
+
+  await expect(instance.flush()).rejects.toThrow('may or may not have been written');
+});

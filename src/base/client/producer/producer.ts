@@ -2,6 +2,7 @@ import type { Clock, Timer } from '#platform';
 import { type Codec, KafkaError, type RecordInput } from '#protocol';
 import type { Cluster } from '../cluster.ts';
 import type { KnownTopic } from '../metadata.ts';
+import { UnknownOutcomeError } from '../unknown-outcome.ts';
 import { PartitionSender } from './partition-sender.ts';
 import { createWriter, type ProducerIdentity } from './partition-writer.ts';
 
@@ -67,7 +68,8 @@ export class Producer {
         written: (records) => {
           this.#written += records;
         },
-        failed: (error) => this.#fail(error),
+        // An unknown outcome replaces the error of another partition, except in a transaction, which is not committed after either.
+        failed: (error) => this.#fail(error, transactionalId === undefined && error instanceof UnknownOutcomeError),
       });
     });
   }
@@ -131,8 +133,8 @@ export class Producer {
     else if (this.#bufferedBytes < maxBufferedBytes / 2) this.#wake();
   }
 
-  #fail(error: unknown): void {
-    this.#failure ??= { error };
+  #fail(error: unknown, replacesEarlier: boolean): void {
+    if (this.#failure === undefined || replacesEarlier) this.#failure = { error };
     this.#wake();
   }
 
