@@ -1,5 +1,7 @@
 import { describe, expect, test, vi } from 'vitest';
-import { configRecord, createUuid, newLeaderRecord, removeTopicRecord, topicRecords } from '#metadata/testing.ts';
+import { configRecord, createUuid, newLeaderRecord, partitionChangeRecord, removeTopicRecord, topicRecords } from '#metadata/testing.ts';
+import { withDefaults } from '#protocol';
+import { type FetchResponse, type FetchResponseInput, fetch } from '#protocol/apis/fetch.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { defaultLogConfig } from '#storage';
 import { Partition } from './partition.ts';
@@ -367,6 +369,26 @@ test('a changed topic config also applies to logs that are already open', async 
   await waitUntilApplied(host, manager, metadata);
 
   expect(manager.partitions.leader('orders', 0).log.config.retentionMs).toBe(1234);
+});
+
+test('a changed topic config also applies to a replica that is offline because the leader lacks its committed records', async () => {
+  const host = await Host.start();
+  const partition = { partitionIndex: 0, errorCode: 'NONE', highWatermark: 0n, divergingEpoch: { epoch: 0, endOffset: 0n }, records: null };
+  const diverging = withDefaults(fetch.response, { responses: [{ topicId: ordersId, partitions: [partition] }] } as FetchResponseInput);
+  const never = () => new Promise<never>(() => {});
+  const peers = { fetch: async () => diverging as FetchResponse, alterPartition: never, assignReplicasToDirs: never };
+  const { manager, metadata } = startReplicaManager(host, { peers });
+  metadata.commit(...topicRecords('orders', ordersId, [nodeId]));
+  await waitUntilApplied(host, manager, metadata);
+  await host.finish(appendTo(manager.partitions.leader('orders', 0), batchOf(['the only copy']), -1, minuteMs).committed!);
+  metadata.commit(partitionChangeRecord(ordersId, { replicas: [nodeId, otherBroker], isr: [otherBroker], leader: otherBroker }));
+  await host.advance(1000);
+  expect(manager.partitions.offline.size).toBe(1);
+
+  metadata.commit(configRecord(2, 'orders', 'retention.ms', '-1'));
+  await waitUntilApplied(host, manager, metadata);
+
+  expect(host.directory.partition('orders', 0)!.config.retentionMs).toBe(-1);
 });
 
 test('a changed broker config applies to the logs of all topics, a few topics in each iteration of the event loop', async () => {

@@ -657,11 +657,17 @@ export class ReplicaManager {
     }
   }
 
-  #updateConfigs({ configs }: MetadataDelta, image: MetadataImage): Promise<void> {
+  async #updateConfigs({ configs }: MetadataDelta, image: MetadataImage): Promise<void> {
     // A change to a broker config affects all topics, because broker configs are the defaults for topic configs.
     const affectsAll = configs.some(({ resource }) => resource === 'broker');
     const topics = affectsAll ? [...this.partitions.topics] : configs.flatMap(({ resource, name }) => (resource === 'topic' ? [name] : []));
-    return this.#forEach(topics, (topic) => this.#updateConfig(topic, image));
+    await this.#forEach(topics, (topic) => this.#updateConfig(topic, image));
+    // Retention also applies to the log of an offline replica, which may have the only copy of its records.
+    await this.#forEach([...this.partitions.offline.values()], ({ topicId, index }) => {
+      const topic = image.topics.byId(topicId);
+      const log = topic && this.#options.logDirectory.partition(topic.name, index);
+      if (log?.topicId === topicId) log.updateConfig(this.#options.logConfigOf(log.topic, image));
+    });
   }
 
   #updateConfig(topic: string, image: MetadataImage): void {
