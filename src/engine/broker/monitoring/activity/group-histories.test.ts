@@ -140,6 +140,12 @@ test.each<[string, number, Row | ((index: number) => Row | Row[]), string[]]>([
   ['a connector that commits every minute', 18, (index) => ({ offset: index - (index % 6), end: index + 1, fetches: [atEnd] }), []],
   ['a partition that waits for its turn', 8, (index) => [{ fetches: [away] }, flow(100, 100, 120)(index)], ['unknown']],
   ['deleted records that were seen', 4, (index) => ({ start: index < 3 ? 0 : 100 }), ['retention']],
+  [
+    'a slow consumer that skips deleted records',
+    6,
+    (index) => ({ offset: index * 1_000 + 10, start: index * 1_000, end: 9_000 + index * 500 }),
+    ['slow'],
+  ],
   ['deleted offsets that were seen to be aborted', 4, (index) => ({ firstRecord: 100, start: index < 3 ? 0 : 100 }), []],
   ['deleted offsets that nobody has seen', 2, { start: 100 }, ['(retention)']],
 ])('the lag diagnosis finds the correct causes for %s', (_, count, rows, expected) => {

@@ -211,14 +211,17 @@ function waitOf(
 
 function commitsOf(
   previous: PartitionFacts,
-  { committedOffset, shareLag }: PartitionSample,
+  { committedOffset, shareLag, measured }: PartitionSample,
   { lag, input, owner }: { readonly lag: number; readonly input: number | undefined; readonly owner: PartitionFacts['owner'] },
   { elapsedMs }: Interval,
 ): PartitionFacts['commits'] {
   if (committedOffset === null || previous.offset < 0n) return [];
+  // Do not count the offsets that have been deleted since, because the group may have skipped them.
+  const moved = Number(committedOffset - previous.offset);
+  const deleted = Math.max(0, Math.min(moved, Number((measured.logStartOffset ?? 0n) - previous.offset)));
   // For a share group, do not measure progress by the start offset. One slow record holds that offset back while all other records are
   // processed.
-  const consumed = shareLag === undefined ? Number(committedOffset - previous.offset) : input! + previous.lags.at(-1)! - lag;
+  const consumed = shareLag === undefined ? moved - deleted : input! + previous.lags.at(-1)! - lag;
   if (consumed < 0 && shareLag === undefined) return [];
   // Skip the first commit of a new owner, because it is unknown how long the owner took to process these records.
   if (!(consumed > 0) || Number.isNaN(lag) || owner?.memberId !== previous.owner?.memberId) return previous.commits;
