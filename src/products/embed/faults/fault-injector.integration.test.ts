@@ -88,6 +88,23 @@ test('a Metadata response with an injected error still contains the brokers and 
   });
 });
 
+test('Metadata faults for one topic take turns in requests for all topics, and one for a missing topic has no hit', async () => {
+  const faults = [
+    cluster.inject({ api: 'Metadata', topic: 'missing', error: 'LEADER_NOT_AVAILABLE' }),
+    cluster.inject({ api: 'Metadata', topic: 'audit', error: 'LEADER_NOT_AVAILABLE', times: 1 }),
+    cluster.inject({ api: 'Metadata', topic: 'audit', error: 'TOPIC_AUTHORIZATION_FAILED', times: 1 }),
+  ];
+  const readErrors = async () => {
+    const { topics } = await withBrokerClient(cluster.brokers[0]!, (send) => send(metadata, { topics: null }));
+    return topics.flatMap(({ name, errorCode }) => (errorCode === 'NONE' ? [] : `${name}: ${errorCode}`));
+  };
+
+  const errors = [await readErrors(), await readErrors(), await readErrors()];
+
+  expect(errors).toEqual([['audit: LEADER_NOT_AVAILABLE'], ['audit: TOPIC_AUTHORIZATION_FAILED'], []]);
+  expect(faults.map(({ hits }) => hits)).toEqual([0, 1, 1]);
+});
+
 test('a Fetch error injected for one topic fails a whole incremental fetch, and then only that topic in the next full fetch', async () => {
   await cluster.createTopics({ both: { partitions: 1, replicationFactor: 3 } });
   await cluster.moveLeader('both', 0, await cluster.waitFor.leader('audit'));

@@ -16,6 +16,7 @@ export class FaultInjector {
   readonly #clock: Clock;
   readonly #isBroker: (clientId: string | null) => boolean;
   readonly #nameOf: (topicId: string) => string | undefined;
+  readonly #topicNames: (broker: number) => readonly string[];
   readonly #clients: ClientActivity;
   #injections: ActiveFault[] = [];
   readonly #recorded = new RequestRecorder();
@@ -26,17 +27,20 @@ export class FaultInjector {
   /**
    * @param options.isBroker returns true for the client id of a broker
    * @param options.nameOf returns the topic name for a topic id
+   * @param options.topicNames returns the topics that a broker knows
    */
   constructor(options: {
     clock: Clock;
     clients: ClientActivity;
     isBroker(clientId: string | null): boolean;
     nameOf(topicId: string): string | undefined;
+    topicNames(broker: number): readonly string[];
   }) {
     this.#clock = options.clock;
     this.#clients = options.clients;
     this.#isBroker = options.isBroker;
     this.#nameOf = options.nameOf;
+    this.#topicNames = options.topicNames;
   }
 
   /** @throws OptionError */
@@ -85,7 +89,10 @@ export class FaultInjector {
     const selectsTopic = this.#injections.some(({ fault }) => fault.topic !== undefined);
     const received = isFromBroker ? sent : this.#sharePartitions.listAll(sent, selectsTopic);
     const isInSession = isIncrementalFetch(received);
-    const activeFaults = this.#faultsFor(broker, received, { isFromBroker, isInSession });
+    const activeFaults = this.#faultsFor(broker, selectsTopic ? this.#listAllTopics(broker, received) : received, {
+      isFromBroker,
+      isInSession,
+    });
     const earlierRequest = this.#delayed.get(received.connection);
     if (!isFromBroker) this.#recorded.record(this.#clock.now(), broker, sent, topics, activeFaults);
     if (activeFaults.length === 0 && earlierRequest === undefined) return received.serve();
@@ -95,6 +102,13 @@ export class FaultInjector {
     const delayMs = activeFaults.reduce((sum, { fault }) => sum + (fault.delayMs ?? 0), 0);
     if (delayMs === 0 && earlierRequest === undefined) return this.#applyFault(received, activeFaults);
     return this.#delay(received, activeFaults, delayMs, earlierRequest);
+  }
+
+  /** Names each topic in a Metadata request for all topics, so that a fault can select one. sarama sends such requests by default. */
+  #listAllTopics(broker: number, received: InterceptedRequest): InterceptedRequest {
+    const request = received.request as Fields;
+    if (received.api.name !== 'Metadata' || request['topics'] !== null) return received;
+    return withRequest(received, { ...request, topics: this.#topicNames(broker).map((name) => ({ name })) });
   }
 
   /**

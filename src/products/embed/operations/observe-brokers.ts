@@ -24,6 +24,12 @@ export function observeBrokers(clock: Clock, brokers: () => readonly ClusterBrok
     clock,
     clients,
     nameOf,
+    topicNames: (broker) =>
+      (
+        brokers()
+          .find(({ id }) => id === broker)
+          ?.cluster?.metadata.topics.all() ?? []
+      ).map(({ name }) => name),
     isBroker: (clientId) => brokers().some(({ id }) => clientId === `broker-${id}`),
   });
   const emptied = new EmptiedTopics();
