@@ -3,6 +3,7 @@ import type { Exploration, ExploreOptions, ExploreRun } from '#explore';
 import { Explorer, type Front } from '#explore';
 import type { AclOptions, Description, Schemas, Topics } from '#init';
 import type { ClusterClock } from '#platform';
+import { KafkaError } from '#protocol';
 import type { SchemaRequest } from '#schemas';
 import { checkMethods } from './arguments/check-methods.ts';
 import { OptionError } from './arguments/option-error.ts';
@@ -183,9 +184,8 @@ export class KafkaCluster implements AsyncDisposable {
 
   /** @throws OptionError for an unknown id */
   broker(id: number): BrokerHandle {
-    const found = this.#handles.find((handle) => handle.id === id);
-    if (found === undefined) throw new OptionError('broker', id, `must be one of ${this.#handles.map((handle) => handle.id).join(', ')}`);
-    return found;
+    this.#parts.direct.checkBrokerId('broker', id);
+    return this.#handles.find((handle) => handle.id === id)!;
   }
 
   /** Creates topics. Resolves when clients can use them on all brokers. @throws OptionError, KafkaError */
@@ -272,18 +272,24 @@ export class KafkaCluster implements AsyncDisposable {
    * @throws OptionError
    */
   inject(fault: Fault): Injection {
-    if (fault.broker !== undefined) this.broker(fault.broker);
+    this.#parts.direct.checkBrokerId('broker', fault.broker);
     return this.#parts.faults.inject(fault);
   }
 
   /** The requests of clients since the start or the last {@link reset}. */
   requests(filter: RequestFilter = {}): RecordedRequest[] {
+    this.#parts.direct.checkBrokerId('broker', filter.broker);
     return this.#parts.faults.recordedRequests(filter);
   }
 
   /** Makes a broker the leader of a partition. Resolves when every broker knows the new leader. @throws KafkaError, TimeoutError */
   moveLeader(topic: string, partition: number, broker: number): Promise<void> {
-    this.broker(broker);
+    const { state } = this.broker(broker);
+    if (state !== 'running' && state !== 'starting')
+      throw new KafkaError(
+        'BROKER_NOT_AVAILABLE',
+        `cannot make broker ${broker} the leader of ${topic}-${partition}: the broker is ${state}`,
+      );
     return moveLeader(this.#parts.direct, this.waitFor, topic, partition, broker);
   }
 
@@ -296,7 +302,8 @@ export class KafkaCluster implements AsyncDisposable {
     const { clock, brokers, direct } = this.#parts;
     // Retention and compaction stop at the first transaction without a marker, so wait for the markers of ended transactions.
     await untilAllMarkersWritten(direct);
-    clock.wallClockOffsetMs += ms;
+    // The brokers cannot encode a timestamp with a fraction.
+    clock.wallClockOffsetMs += Math.round(ms);
     await Promise.all(brokers.map(({ broker, isReachable }) => (isReachable ? broker?.runMaintenance() : undefined)));
     await untilAllMarkersWritten(direct);
   }

@@ -8,5 +8,6 @@ export function matchesClientId(clientId: string | null, pattern: string | RegEx
 
 /** Suggests similar names, or lists some valid names. */
 export function suggestNames(unknown: string, names: readonly string[]): string {
+  if (names.length === 0) return 'Remove it';
   return suggestName(unknown, names, `Valid names include ${names.slice(0, 6).join(', ')}`);
 }

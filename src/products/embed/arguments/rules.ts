@@ -41,7 +41,8 @@ export function oneOf(...values: readonly (string | boolean)[]): Rule {
 /** Like {@link oneOf}, for a list of names that is too long for an error message. The message suggests similar names instead. */
 export function nameIn(names: readonly string[], problem: string): Rule {
   return (value, name) => {
-    if (!names.includes(value as string)) throw new OptionError(name, value, problem, suggestNames(String(value), names));
+    if (names.includes(value as string)) return;
+    throw new OptionError(name, value, problem, suggestNames(typeof value === 'object' ? 'object' : String(value), names));
   };
 }
 

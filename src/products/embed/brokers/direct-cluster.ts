@@ -2,6 +2,7 @@ import { CachingCluster, type Recipient } from '#client';
 import type { MetadataImage } from '#metadata';
 import { type Clock, NetworkError } from '#platform';
 import { type Api, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
+import { OptionError } from '../arguments/option-error.ts';
 import type { ClusterBroker } from './embedded-broker.ts';
 import type { RunControl } from './run-control.ts';
 
@@ -47,6 +48,20 @@ export class DirectCluster extends CachingCluster {
   get reachableBrokers(): ClusterBroker[] {
     this.checkOpen();
     return this.#brokers.filter((broker) => broker.cluster !== undefined && broker.isReachable);
+  }
+
+  /** The reachable brokers that also reach each other. Empty if they are too few to elect a controller. */
+  get connectedBrokers(): ClusterBroker[] {
+    const connected = this.reachableBrokers.filter(({ isolation }) => isolation === 'none');
+    const voters = connected[0]?.broker?.raft.voters ?? [];
+    const connectedVoters = voters.filter(({ id }) => connected.some((broker) => broker.id === id));
+    return voters.length > 0 && 2 * connectedVoters.length <= voters.length ? [] : connected;
+  }
+
+  /** @throws OptionError if the cluster has no broker with this id */
+  checkBrokerId(name: string, id: number | undefined): void {
+    const ids = this.#brokers.map((broker) => broker.id);
+    if (id !== undefined && !ids.includes(id)) throw new OptionError(name, id, `must be one of ${ids.join(', ')}`);
   }
 
   /** The metadata of a reachable broker. @throws NetworkError ECONNREFUSED */

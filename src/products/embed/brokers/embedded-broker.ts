@@ -61,6 +61,8 @@ export class EmbeddedBroker {
   #process: EmbeddedProcess | undefined;
   #broker: Broker | undefined;
   #state: Exclude<BrokerState, 'paused' | 'isolated'> = 'stopped';
+  /** Resolves when the latest shutdown has ended, or a kill has cut it short. */
+  #shutdown = Promise.withResolvers<void>();
   #runs = 0;
   #failure: unknown;
   #isPaused = false;
@@ -128,6 +130,8 @@ export class EmbeddedBroker {
    * @throws the error that prevented the start
    */
   async start({ awaitsInit = false } = {}): Promise<void> {
+    // The previous process holds the port and the directory until it has stopped.
+    if (this.#state === 'stopping') await this.#shutdown.promise;
     if (this.#state === 'running' || this.#state === 'starting') return;
     const { clock, disk, network, log, peers, properties, directory, random, route, hooks } = this.#options;
     const { listenHost, advertisedHost, advertisesLocalAddress, listenerName } = this.#options;
@@ -179,14 +183,23 @@ export class EmbeddedBroker {
   /** Shuts the broker down cleanly. */
   async stop(): Promise<void> {
     const [broker, process] = [this.#broker, this.#process];
+    if (this.#state === 'stopping') return this.#shutdown.promise;
     if (this.#state !== 'running' || broker === undefined || process === undefined) return;
     this.resume();
     this.#state = 'stopping';
-    await broker.stop();
-    await process.kill();
-    this.#pending.rejectAll(this.id);
-    this.#broker = undefined;
-    this.#state = 'stopped';
+    const shutdown = Promise.withResolvers<void>();
+    this.#shutdown = shutdown;
+    try {
+      await Promise.race([broker.stop(), shutdown.promise]);
+    } finally {
+      await process.kill();
+      if (this.#process === process) {
+        this.#pending.rejectAll(this.id);
+        this.#broker = undefined;
+        if (this.#state === 'stopping') this.#state = 'stopped';
+      }
+      shutdown.resolve();
+    }
   }
 
   /** Stops the broker like `kill -9`, without a clean shutdown. */
@@ -264,6 +277,8 @@ export class EmbeddedBroker {
     this.#state = state;
     this.#broker = undefined;
     this.#isPaused = false;
+    const shutdown = this.#shutdown;
     await process.kill();
+    shutdown.resolve();
   }
 }

@@ -53,7 +53,9 @@ export function serveOperations(cluster: KafkaCluster, options: ControlAccess): 
       const fileKey = operation.fileKeys?.find((key) => key in input);
       if (fileKey !== undefined)
         throw new OptionError(fileKey, input[fileKey], 'is not available over HTTP', 'Create topics and schemas with the HTTP API');
-      return operation.waits ? control.call(operation, input, signal) : changes.run(() => control.call(operation, input));
+      if (operation.waits || operation.reads) return control.call(operation, input, signal);
+      // Drop a change whose client has given up, because it would hit the next test.
+      return changes.run(() => control.call(operation, input), signal);
     },
   });
 }

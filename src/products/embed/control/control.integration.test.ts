@@ -69,6 +69,12 @@ test.each<[string, unknown, number, string]>([
   ['stopBroker', { broker: 7 }, 400, 'broker=7: must be one of 1, 2, 3'],
   ['pauseBroker', { broker: 1, brocker: 2 }, 400, 'brocker=2: unknown option. Did you mean broker?'],
   ['inject', { fault: { error: 'NOT_LEEDER_OR_FOLLOWER' } }, 400, 'fault.error="NOT_LEEDER_OR_FOLLOWER"'],
+  ['inject', { fault: { error: { toString: 1 } } }, 400, 'fault.error={…}: not an error of the Kafka protocol'],
+  ['inject', { fault: { api: 'x'.repeat(60_000) } }, 400, `fault.api="${'x'.repeat(200)}...": unknown API`],
+  ['now', { zone: 'UTC' }, 400, 'zone="UTC": unknown option. Remove it.'],
+  ['requests', { filter: { broker: 7 } }, 400, 'broker=7: must be one of 1, 2, 3'],
+  ['waitForLeader', { topic: 'orders', wait: { not: 7 } }, 400, 'not=7: must be one of 1, 2, 3'],
+  ['waitForLeader', { topic: 'orders', wait: { broker: 7, timeout: 1 } }, 400, 'broker=7: must be one of 1, 2, 3'],
   ['faultHits', { injection: 12_345 }, 400, 'injection=12345: is unknown'],
   ['advanceTime', { ms: '1h' }, 400, 'ms="1h": must be 0 or more milliseconds'],
   ['advanceTime', { ms: 1e300 }, 400, 'ms=1e+300: must be at most 1,000 years'],
@@ -81,6 +87,13 @@ test.each<[string, unknown, number, string]>([
   ['reset', `"${'x'.repeat(70_000)}"`, 413, 'more than 65536 bytes'],
 ])('POST /%s refuses bad input, and names it (case %#)', async (name, body, status, message) => {
   expect(await post(name, body)).toMatchObject({ status, error: { message: expect.stringContaining(message) } });
+});
+
+test('a key with the value null counts as missing, also in a nested object', async () => {
+  const fault = { api: 'Heartbeat', delayMs: 1, error: null, topic: null };
+
+  expect(await post('inject', { fault })).toMatchObject({ status: 200 });
+  expect(await post('waitForLeader', { topic: 'orders', wait: { not: null } })).toMatchObject({ status: 200 });
 });
 
 test('no input to any operation causes an unexpected error, or harms the cluster', { timeout: 120_000 }, async () => {

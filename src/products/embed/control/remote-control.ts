@@ -1,5 +1,5 @@
 import { toJsonInteger } from '#http/json.ts';
-import { isBytes } from '#util';
+import { builtInTypeOf, isBytes } from '#util';
 import { OptionError } from '../arguments/option-error.ts';
 import { checkedElsewhere, integer, options } from '../arguments/rules.ts';
 import type { Injection } from '../faults/fault.ts';
@@ -28,7 +28,10 @@ export class RemoteControl {
    * @throws OptionError that names the key and its value; the errors of the library's method
    */
   async call(operation: RemoteOperation, input: Readonly<Record<string, unknown>>, signal?: AbortSignal): Promise<unknown> {
-    const given = Object.fromEntries(Object.entries(input).filter(([, value]) => value !== null));
+    const given = withoutNulls(input);
+    // Leave topics and schemas alone, because their keys are names.
+    for (const [key, value] of Object.entries(given))
+      if (builtInTypeOf(value) === 'Object' && !operation.fileKeys?.includes(key)) given[key] = withoutNulls(value as object);
     const args = readArguments(operation, given);
     const target = this.#targetOf(operation, given);
     const member: unknown = Reflect.get(target, operation.method);
@@ -53,6 +56,10 @@ export class RemoteControl {
     this.injections.delete(number - maxInjections);
     return number;
   }
+}
+
+function withoutNulls(input: object): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(input).filter(([, value]) => value !== null));
 }
 
 /** Checks the keys of a JSON object, and converts them to the arguments of the operation's method. @throws OptionError */

@@ -51,22 +51,21 @@ export class BrokerHandle {
   }
 
   /**
-   * Starts the broker again with the same port and data. Resolves when the broker is unfenced in the metadata of all brokers. If too few
-   * brokers run for a quorum, it resolves when the broker listens.
+   * Starts the broker again with the same port and data. Resolves when the broker is unfenced in the metadata of all brokers. If the broker
+   * is isolated, or too few brokers run for a quorum, it resolves when the broker listens.
    */
   async start(): Promise<void> {
     await this.#broker.start();
-    const voters = this.#broker.broker?.raft.voters ?? [];
-    if (voters.length > 0 && 2 * voters.filter(({ id }) => this.#cluster.isReachable(id)).length <= voters.length) return;
-    await untilUnfenced(this.#cluster, this.#cluster.reachableBrokers, startTimeoutMs);
+    await untilUnfenced(this.#cluster, this.#cluster.connectedBrokers, startTimeoutMs);
   }
 
   /**
    * Pauses the broker like SIGSTOP: connections stay open but get no responses. After `broker.session.timeout.ms` (1 s) the broker is
-   * fenced, and other brokers become the leaders of its partitions.
+   * fenced, and other brokers become the leaders of its partitions. Does nothing if the broker is not running.
    */
   pause(): void {
-    this.#broker.pause();
+    // A start or a shutdown would never end while the broker's timers are stopped.
+    if (this.#broker.broker !== undefined) this.#broker.pause();
   }
 
   resume(): void {

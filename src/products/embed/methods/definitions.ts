@@ -35,6 +35,8 @@ export interface Remote {
   readonly fileKeys?: readonly string[];
   /** Whether the operation waits for a condition. Later operations do not wait for it. */
   readonly waits?: true;
+  /** Whether the operation changes nothing. The control port runs it at once, also during a change. */
+  readonly reads?: true;
   /** Whether the operation can delete records. The control port of a durable cluster does not offer it. */
   readonly deletes?: true;
 }
@@ -55,6 +57,7 @@ const ofProcess = 'it concerns the process that owns the cluster';
 const takesFunctions = 'it takes functions; `test-cluster` has its own requests for that';
 const resetFields = { topics: checkedElsewhere, schemas: checkedElsewhere, keepSchemas: flag };
 const waits = { waits: true, keys: { groupId: 'group', options: 'wait' } } as const;
+const reads = { reads: true } as const;
 const anObject = (value: unknown) => typeof value === 'object' && value !== null;
 
 export const clusterMethods = {
@@ -79,7 +82,7 @@ export const clusterMethods = {
       { topic: 'orders', partition: 0, broker: 2 },
       { topic, partition, broker },
     ),
-    report: remote('report', "Describe the topics, the groups and the clients' errors, for a failed test", {}),
+    report: remote('report', "Describe the topics, the groups and the clients' errors, for a failed test", {}, {}, reads),
     createTopics: remote(
       'createTopics',
       'Create topics',
@@ -108,8 +111,9 @@ export const clusterMethods = {
       'List the requests of clients since the last reset',
       { filter: { api: 'Produce' } },
       { filter: optional(options<RequestFilter>(requestFilter)) },
+      reads,
     ),
-    now: remote('now', "Return the brokers' wall clock, in milliseconds since 1970", {}),
+    now: remote('now', "Return the brokers' wall clock, in milliseconds since 1970", {}, {}, reads),
     clientSettings: local('it returns passwords', { user: optional(text), options: optional(options({ mechanism: text })) }),
     broker: local('the operations of a broker take its id', { id: broker }),
     createExplorer: local(takesFunctions, { options: exploreOptions, front: optional(front) }),
@@ -122,7 +126,7 @@ export const clusterMethods = {
 const injectionMembers = {
   waiting: {},
   immediate: {
-    hits: remote('faultHits', 'Count the requests that a fault has affected', { injection: 0 }),
+    hits: remote('faultHits', 'Count the requests that a fault has affected', { injection: 0 }, {}, reads),
     remove: remote('removeFault', 'Remove a fault', { injection: 0 }),
   },
 } satisfies Definitions;

@@ -51,7 +51,7 @@ export class WaitFor {
     const what = `group ${groupId} ${state}${memberCount === undefined ? '' : ` with ${memberCount} members`}`;
     const { clock } = this.#cluster;
     let doubtedSince: number | undefined;
-    return this.#until(what, options, async () => {
+    return this.#untilGroup(what, options, async () => {
       const since = doubtedSince ?? clock.monotonic();
       doubtedSince = undefined;
       const group = await describeGroup(this.#cluster, groupId).catch(this.#addOtherGroups);
@@ -71,7 +71,7 @@ export class WaitFor {
    * of these topics.
    */
   lag(groupId: string, lag: number, options: LagWaitOptions = {}): Promise<void> {
-    return this.#until(`lag ${lag} of group ${groupId}`, options, async () => {
+    return this.#untilGroup(`lag ${lag} of group ${groupId}`, options, async () => {
       return (await explainLag(this.#cluster, groupId, BigInt(lag), options.topic).catch(this.#addOtherGroups)) ?? { found: undefined };
     });
   }
@@ -79,6 +79,7 @@ export class WaitFor {
   /** Waits until a partition has a leader and every running broker knows the leader. @returns the leader's id */
   leader(topic: string, options: LeaderWaitOptions = {}): Promise<number> {
     const { partition = 0, broker, not } = options;
+    for (const [name, id] of Object.entries({ broker, not })) this.#cluster.checkBrokerId(name, id);
     const condition = broker !== undefined ? `broker ${broker}` : not !== undefined ? `a broker other than ${not}` : 'a leader';
     return this.#until(`${condition} as leader of ${topic}-${partition}`, options, async () => {
       const views = this.#cluster.reachableBrokers.map(({ id, cluster }) => ({
@@ -107,6 +108,14 @@ export class WaitFor {
     const others = (await listReachableGroups(this.#cluster)).map(({ groupId }) => groupId);
     throw others.length === 0 ? error : new KafkaError(error.errorName, `${error.message}, only ${shortText(others.join(', '))}`);
   };
+
+  /** Asks only while a broker is reachable, because the retries of a request would outlast a short timeout. */
+  #untilGroup<T>(what: string, options: WaitOptions, check: () => Promise<{ readonly found: T } | string>): Promise<T> {
+    return this.#until(what, options, () => {
+      this.#cluster.anyReachableBroker();
+      return check();
+    });
+  }
 
   #until<T>(what: string, options: WaitOptions, check: () => Promise<{ readonly found: T } | string>): Promise<T> {
     return retryUntil(this.#cluster.clock, what, check, options, this.#cluster.run);

@@ -49,8 +49,9 @@ async function listEndingTransactions(cluster: DirectCluster): Promise<string[]>
       const listed = await listTransactionsOfBroker(cluster, id, { states: endingStates });
       return listed.map(({ transactionalId, state }) => `${transactionalId}: ${state}`);
     } catch (error) {
-      if (error instanceof KafkaError && isRetriable(error.errorName)) return [error.message];
-      throw error;
+      if (!(error instanceof KafkaError && isRetriable(error.errorName))) throw error;
+      // Without a controller, the broker coordinates nothing until the outage ends.
+      return cluster.connectedBrokers.some((broker) => broker.id === id) ? [error.message] : [];
     }
   };
   return (await Promise.all(cluster.reachableBrokers.map(listOf))).flat();
