@@ -153,8 +153,8 @@ test('a broker isolated from the other brokers still responds to clients', async
   cluster.broker(3).isolate({ from: 'brokers' });
 
   await withBrokerRequests(cluster.broker(3).address, (sendRequest) => sendRequest());
-  await expect(cluster.waitFor.leader('orders', { broker: 9, timeout: 20 })).rejects.toThrow(
-    /^broker 9 as leader of orders-0: timed out after 20 ms. Last state: broker 1 sees /,
+  await expect(cluster.waitFor.leader('orders', { partition: 9, timeout: 20 })).rejects.toThrow(
+    /^a leader as leader of orders-9: timed out after 20 ms. Last state: broker 1 sees /,
   );
 });
 
