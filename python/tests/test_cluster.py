@@ -195,6 +195,14 @@ def test_a_slow_broker_responds_late_and_a_paused_one_is_reported(kafka: KafkaCl
     assert kafka.records("orders") == []
 
 
+def test_a_pause_does_not_affect_a_stopped_broker(kafka: KafkaCluster) -> None:
+    kafka.stop_broker(1)
+    kafka.pause_broker(1)
+    kafka.start_broker(1)
+
+    assert kafka.records("orders") == []
+
+
 def test_reset_deletes_topics_and_groups_and_starts_brokers(kafka: KafkaCluster) -> None:
     kafka.create_topics(["bills"])
     kafka.produce("orders", "paid")

@@ -185,10 +185,11 @@ class KafkaCluster:
     def pause_broker(self, broker: int) -> None:
         """Pauses a broker like SIGSTOP: its connections stay open, but get no responses.
 
-        After 1 s, other brokers become the leaders of its partitions.
+        After 1 s, other brokers become the leaders of its partitions. Does nothing if the broker is stopped.
         """
         self._running().call("pauseBroker", broker=broker)
-        self._paused.add(broker)
+        if broker not in self._stopped:
+            self._paused.add(broker)
 
     def resume_broker(self, broker: int) -> None:
         """Ends the pause of a broker."""
