@@ -20,8 +20,8 @@ export function findExceededRetention(settings: RetentionSettings, timestampMs: 
 export interface ShortenedReplica {
   readonly partition: number;
   readonly broker: number;
-  /** Timestamp of the first remaining record, in milliseconds since 1970; -1 if it has none. */
-  readonly oldestTimestamp: bigint | number;
+  /** Timestamp of the first remaining record, in milliseconds since 1970; -1 if it has none. JSON can have it as a string. */
+  readonly oldestTimestamp: bigint | number | string;
 }
 
 /** Finds the replica that keeps the shortest history. It stands for its topic, because only that much history is complete. */
@@ -32,7 +32,7 @@ export function findShortest<Replica extends ShortenedReplica>(replicas: readonl
 /** Says that log.retention.total.size has shortened a topic, and how much history remains. The text does not end with a period. */
 export function describeShortening(topic: string, { partition, broker, oldestTimestamp }: ShortenedReplica, nowMs: number): string {
   const text = `log.retention.total.size has shortened ${topic}`;
-  if (oldestTimestamp < 0) return `${text} on broker ${broker}`;
+  if (Number(oldestTimestamp) < 0) return `${text} on broker ${broker}`;
   const age = formatDuration(Math.max(0, nowMs - Number(oldestTimestamp)) / 1000);
   return `${text}: the oldest record of partition ${partition} on broker ${broker} is ${age} old`;
 }
