@@ -374,7 +374,10 @@ test('a changed topic config also applies to logs that are already open', async 
 test('a changed topic config also applies to a replica that is offline because the leader lacks its committed records', async () => {
   const host = await Host.start();
   const partition = { partitionIndex: 0, errorCode: 'NONE', highWatermark: 0n, divergingEpoch: { epoch: 0, endOffset: 0n }, records: null };
-  const diverging = withDefaults(fetch.response, { responses: [{ topicId: ordersId, partitions: [partition] }] } as FetchResponseInput);
+  const diverging = withDefaults(fetch.response, {
+    throttleTimeMs: 0,
+    responses: [{ topicId: ordersId, partitions: [partition] }],
+  } as FetchResponseInput);
   const never = () => new Promise<never>(() => {});
   const peers = { fetch: async () => diverging as FetchResponse, alterPartition: never, assignReplicasToDirs: never };
   const { manager, metadata } = startReplicaManager(host, { peers });
