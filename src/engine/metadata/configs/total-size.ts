@@ -9,7 +9,7 @@ const minPlainBytes = 1024 * 1024;
 export type TotalSize = { readonly bytes: number } | { readonly shareOfDisk: number };
 
 export const totalSizeRule: ConfigRule = {
-  text: 'a size with a unit (10GiB), a share of the disk (70%), or -1 for no limit',
+  text: 'a size with a unit (10GiB), a share of the disk of at most 100% (70%), or -1 for no limit',
   accepts: (value) => value === '-1' || parseTotalSize(String(value)) !== undefined,
 };
 

@@ -544,7 +544,7 @@ export type RecordPage = {
   records: KafkaRecord[];
   /** URL of the next page. It remains valid, and new records appear there. */
   next: string;
-  /** Whether there were no more records after this page. */
+  /** True if there were no more records after this page. After a full page, the next one can be empty. */
   atEnd: boolean;
   /** Offsets whose records no longer exist. */
   gaps?: RecordGap[];

@@ -94,7 +94,9 @@ const Page = Type.Object(
   {
     records: Type.Array(KafkaRecord),
     next: Type.String({ description: 'URL of the next page. It remains valid, and new records appear there.' }),
-    atEnd: Type.Boolean({ description: 'Whether there were no more records after this page.' }),
+    atEnd: Type.Boolean({
+      description: 'True if there were no more records after this page. After a full page, the next one can be empty.',
+    }),
     gaps: Type.Optional(Type.Array(Gap, { description: 'Offsets whose records no longer exist.' })),
     blocked: Type.Optional(
       Type.Array(Type.Object({ topic: Type.String(), partition: Type.Integer(), lastStableOffset: Int64, highWatermark: Int64 }), {
