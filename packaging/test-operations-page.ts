@@ -33,7 +33,7 @@ The values are those of the [JavaScript library](library.md): \`fault\` is a [Fa
 
 ## Responses
 
-A response comes when clients can see the effect. Its body is \`{"result": ...}\`, or \`{"error": {"code": "...", "message": "..."}}\`. Changes run one at a time. Waits run beside them.
+A response comes when clients can see the effect. Its body is \`{"result": ...}\`, or \`{"error": {"code": "...", "message": "..."}}\`. Changes run one at a time. Waits and reads run beside them. A change that still waits for its turn is dropped if its client disconnects.
 
 | status | meaning |
 |---|---|
