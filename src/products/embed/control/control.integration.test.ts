@@ -110,7 +110,7 @@ test('no input to any operation causes an unexpected error, or harms the cluster
     );
 
   for (const { name, example, waits } of operations)
-    for (const input of await fc.sample(fc.oneof(mutate(example), value), Number(process.env['FUZZ_RUNS'] ?? 25))) {
+    for (const input of await fc.sample(fc.oneof(mutate(example), value), { numRuns: Number(process.env['FUZZ_RUNS'] ?? 25) })) {
       // Valid waits must end soon.
       const sent = waits ? { ...Object(input), wait: { ...Object(Object(input).wait), timeout: 1 } } : input;
       const { status, error } = await post(name, JSON.stringify(sent), {}, single.controlUrl);
