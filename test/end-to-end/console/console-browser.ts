@@ -66,9 +66,19 @@ export function takeLongTasks(page: Page): Promise<number[]> {
 export async function findAccessibilityProblems(page: Page): Promise<string[]> {
   await page.evaluate(axe.source);
   const { violations } = (await page.evaluate('axe.run()')) as axe.AxeResults;
-  return violations
-    .filter(({ impact }) => impact === 'serious' || impact === 'critical')
-    .map(({ id, help, nodes }) => `${id}: ${help} (${nodes.map(({ target }) => target.join(' ')).join(', ')})`);
+  const problems: string[] = [];
+  for (const { id, impact, help, nodes } of violations) {
+    if (impact !== 'serious' && impact !== 'critical') continue;
+    let targets = nodes.map(({ target }) => target.join(' '));
+    // axe reads the two halves of a LongName as two words. A label that equals the whole text is no mismatch.
+    if (id === 'label-content-name-mismatch')
+      targets = await page.evaluate(`${JSON.stringify(targets)}.filter((target) => {
+        const element = document.querySelector(target);
+        return element === null || element.ariaLabel !== element.textContent;
+      })`);
+    if (targets.length > 0) problems.push(`${id}: ${help} (${targets.join(', ')})`);
+  }
+  return problems;
 }
 
 /** Finds panels, such as cards, tables and notices, that have no gap above them. @returns the first words of each pair that touches */
