@@ -35,14 +35,13 @@ test('produce writes to 2,000 partitions with 1,024 file descriptors, each key i
   program.endInput();
 
   expect([await program.ended, program.errors]).toEqual([0, 'Wrote 200000 records to wide.\n']);
-  const stream = await fetch(`${cluster.url(1)}/v1/topics/wide/records?from=earliest&wait=0s`, {
-    headers: { accept: 'application/x-ndjson' },
-  });
-  const records = (await stream.text())
+  // An HTTP request reads at most 1,000 partitions.
+  const consumer = new Program(process.execPath, [mainFile, 'consume', 'wide', '-e', '--output=ndjson', '-b', cluster.bootstrap]);
+  expect(await consumer.ended).toBe(0);
+  const records = consumer.output
     .trimEnd()
     .split('\n')
-    .map((line) => JSON.parse(line))
-    .filter((line) => 'offset' in line);
+    .map((line) => JSON.parse(line));
   const partitions = Map.groupBy(records, ({ partition }) => partition);
   const isAscending = (own: typeof records) => own.every(({ value }, at) => at === 0 || Number(value) > Number(own[at - 1].value));
   expect([records.length, partitions.size, partitions.values().every(isAscending)]).toEqual([count, 2_000, true]);
