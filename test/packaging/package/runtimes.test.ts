@@ -54,19 +54,21 @@ describe.each(runtimes)('on %s', { timeout: 220_000 }, (runtime) => {
     await checkCommands({ runtime: commandOf(runtime), cwd: project, env });
   });
 
-  test.runIf(runtime !== 'Deno')('up --secure forms a cluster', async () => {
-    const [port] = await freePorts(3);
-    const [program, ...first] = commandOf(runtime);
-    const flags = ['--secure', `--port=${port}`, `--data=${mkdtempSync(join(project, 'data-'))}`];
-    const cluster = new Program(program, [...first, launcher, 'up', ...flags], { cwd: project, env });
-    try {
-      await cluster.until('brokers are ready', { timeoutMs: 180_000 });
-    } finally {
-      cluster.signal('SIGTERM');
-    }
+  // --secure does not work with Deno: see docs/systems.md.
+  if (runtime !== 'Deno')
+    test('up --secure forms a cluster', async () => {
+      const [port] = await freePorts(3);
+      const [program, ...first] = commandOf(runtime);
+      const flags = ['--secure', `--port=${port}`, `--data=${mkdtempSync(join(project, 'data-'))}`];
+      const cluster = new Program(program, [...first, launcher, 'up', ...flags], { cwd: project, env });
+      try {
+        await cluster.until('brokers are ready', { timeoutMs: 180_000 });
+      } finally {
+        cluster.signal('SIGTERM');
+      }
 
-    expect(await cluster.ended).toBe(0);
-  });
+      expect(await cluster.ended).toBe(0);
+    });
 
   test('a broker serves a client command and stops, and its stderr contains only its log', async () => {
     const [port] = await freePorts(1);
