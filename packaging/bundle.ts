@@ -193,6 +193,8 @@ function configure(
       rolldownOptions: {
         platform: 'node',
         transform: { inject },
+        // The index files make the chunks import each other. Rolldown then merges fewer of them, which is harmless.
+        checks: { ineffectiveChunkOptimization: false },
         input: Object.fromEntries(Object.entries(entries).map(([name, file]) => [name, moduleId(file)])),
         external: (id) => optionalPackages.test(id) || testRunners.test(id),
         output: {
