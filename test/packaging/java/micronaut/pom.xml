@@ -8,21 +8,8 @@
   <properties><maven.compiler.release>25</maven.compiler.release></properties>
   <dependencyManagement>
     <dependencies>
-      <!-- The parts of Micronaut Platform 5.2.11 that the service uses. The whole platform imports dozens of other BOMs. -->
       <dependency>
-        <groupId>io.micronaut</groupId><artifactId>micronaut-core-bom</artifactId><version>5.2.30</version>
-        <type>pom</type><scope>import</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.micronaut.kafka</groupId><artifactId>micronaut-kafka-bom</artifactId><version>6.2.0</version>
-        <type>pom</type><scope>import</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.micronaut.test</groupId><artifactId>micronaut-test-bom</artifactId><version>5.2.0</version>
-        <type>pom</type><scope>import</scope>
-      </dependency>
-      <dependency>
-        <groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>6.1.3</version>
+        <groupId>io.micronaut.platform</groupId><artifactId>micronaut-platform</artifactId><version>4.10.8</version>
         <type>pom</type><scope>import</scope>
       </dependency>
     </dependencies>

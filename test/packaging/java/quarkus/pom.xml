@@ -9,7 +9,7 @@
   <dependencyManagement>
     <dependencies>
       <dependency>
-        <groupId>io.quarkus</groupId><artifactId>quarkus-bom</artifactId><version>3.38.1</version><type>pom</type><scope>import</scope>
+        <groupId>io.quarkus</groupId><artifactId>quarkus-bom</artifactId><version>3.33.2</version><type>pom</type><scope>import</scope>
       </dependency>
     </dependencies>
   </dependencyManagement>
