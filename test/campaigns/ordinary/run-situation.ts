@@ -62,10 +62,13 @@ export async function runSituation(cluster: OrdinaryCluster, situation: Situatio
     await child.until('loaded\n', { timeoutMs: hangTimeoutMs });
     return child.process;
   };
+  const countMissing = (word: number) => new Set(missing.values().map((line) => line.split(' ')[word])).size;
   const details = () =>
     [
       `${missing.size} of ${keys.length * instances} records are missing`,
-      ...[...started].map(([role, { errors }]) => `${role}: ${errors.trim().slice(-1_500)}`),
+      // These tell a consumer that hangs from a record that no consumer gets.
+      `in ${countMissing(0)} groups, with ${countMissing(1)} keys, such as: ${missing.values().next().value}`,
+      ...[...started].map(([role, { errors, process }]) => `${role}, exit code ${process.exitCode}: ${errors.trim().slice(-1_500)}`),
     ].join('\n');
   const waitFor = async (isDone: () => boolean) => {
     const findFailed = () => [...started].find(([, { process }]) => process.exitCode || process.signalCode)?.[0];
