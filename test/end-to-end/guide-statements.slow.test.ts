@@ -51,7 +51,7 @@ test('the methods in the tables of python.md have the parameters that are shown'
     list!.split(', ').map((parameter) => ({ method, parameter: parameter.split('=')[0] })),
   );
 
-  const unknown = shown.filter(({ method, parameter }) => !new RegExp(`def ${method}\\((?:(?!->).)*\\b${parameter}:`, 's').test(source));
+  const unknown = shown.filter(({ method, parameter }) => !new RegExp(`def ${method}[[(](?:(?!->).)*\\b${parameter}:`, 's').test(source));
 
   expect(shown.length).toBeGreaterThan(15);
   expect(unknown).toEqual([]);
