@@ -40,7 +40,7 @@ export function limitHeapGrowth(rareMs = defaultRareMs): void {
   // Stop the young generation from growing by setting its growth factor to 1. A running process cannot lower the maximum size of that
   // generation.
   const afterMinor = (time: number) => {
-    const mayGrow = time - lastMinorAt < rareMs.minor || youngBytes() < smallYoungBytes;
+    const mayGrow = time - lastMinorAt < rareMs.minor || 2 * youngCapacityBytes() <= smallYoungBytes;
     if (mayGrow !== mayYoungGrow) setV8Flag('semi-space-growth-factor', mayGrow ? 2 : 1);
     [lastMinorAt, mayYoungGrow] = [time, mayGrow];
   };
@@ -52,6 +52,8 @@ export function limitHeapGrowth(rareMs = defaultRareMs): void {
   }).observe({ type: 'gc' });
 }
 
-function youngBytes(): number {
-  return getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0;
+/** The capacity of both semi-spaces. `space_size` would be lower on Node.js 26, which commits their pages only when it uses them. */
+function youngCapacityBytes(): number {
+  const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space');
+  return young === undefined ? 0 : 2 * (young.space_used_size + young.space_available_size);
 }
