@@ -65,6 +65,22 @@ test.each([
   expect(counts).toEqual(served);
 });
 
+test('a missing keystore stops only a listener that uses TLS', async () => {
+  const warnings: string[] = [];
+  const log = { ...silentLogger, warn: (_fields: object, text: string) => void warnings.push(text) };
+  const open = (listenerName: string) => {
+    const config = { ...configWith({ 'ssl.keystore.location': '/missing.jks' }), listenerName };
+    const options = { network: new FakeNetwork(), clock: new FakeClock(), log, disk: memoryDisk(), configs: new EffectiveConfigs(config) };
+    return openListeners(config, { ...options, onRequest: () => 'close' });
+  };
+  const problem = 'ssl.keystore.location=/missing.jks: cannot read the file (ENOENT)';
+
+  expect(await open('PLAINTEXT')).toHaveLength(1);
+  expect(warnings).toEqual([`the PLAINTEXT listener PLAINTEXT accepts no TLS: ${problem}`]);
+  await expect(open('SSL')).rejects.toThrow(problem);
+  await expect(open('SASL_SSL')).rejects.toThrow(problem);
+});
+
 test('a node that is only a broker also uses the settings of the controller listeners', () => {
   const config = configWith({ 'process.roles': 'broker', 'controller.listener.names': 'SSL' });
 

@@ -1,6 +1,7 @@
 import { type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
+import { KafkaError } from '#protocol';
 import { splitList } from '#text';
-import { KafkaServer, type KafkaServerOptions, type ListenerSecurity, smallLoginFrameBytes } from '#transport';
+import { KafkaServer, type KafkaServerOptions, type ListenerSecurity, smallLoginFrameBytes, usesTls } from '#transport';
 import { type BrokerConfig, defaultAdvertisedHost, defaultListenerName, type Endpoint, loopbackHosts } from '../../config/broker-config.ts';
 import { rolesOf } from '../../config/roles.ts';
 import { readConnectionLimits } from '../../config/settings.ts';
@@ -76,6 +77,21 @@ function maxLoginFrameBytesOf(name: string, { configs, memory }: SharedOptions):
   return Math.min(own.get('sasl.server.max.receive.size'), acceptsTokens ? affordableBytes : smallLoginFrameBytes);
 }
 
+/**
+ * A listener without TLS only offers its certificate in addition. So it opens even if its `ssl.*` settings are unusable, as in Apache Kafka,
+ * where one template often serves brokers with and without TLS.
+ */
+async function loadCertificates(options: ListenerCertificatesOptions): Promise<ListenerCertificates | undefined> {
+  const { listener, certificates, log } = options;
+  try {
+    return await ListenerCertificates.load(options);
+  } catch (error) {
+    if (!(error instanceof KafkaError) || usesTls(listener) || certificates !== undefined) throw error;
+    log.warn({}, `the ${listener.protocol} listener ${listener.name} accepts no TLS: ${error.message}`);
+    return undefined;
+  }
+}
+
 /** Opens all listeners. If a listener cannot be opened, closes the listeners that are already open, and throws. */
 export async function openListeners(config: BrokerConfig, options: SharedOptions): Promise<KafkaServer[]> {
   const servers: KafkaServer[] = [];
@@ -88,7 +104,7 @@ export async function openListeners(config: BrokerConfig, options: SharedOptions
       const listener = listenerSecurityOf(name, config.properties);
       const hasOtherProof = options.certificates !== undefined || options.brokerLogins?.has(name) === true;
       const needsBrokerCertificates = listener.protocol === 'SASL_SSL' && ofBrokers.includes(name) && !hasOtherProof;
-      const tls = await ListenerCertificates.load({ ...options, listener, needsBrokerCertificates });
+      const tls = await loadCertificates({ ...options, listener, needsBrokerCertificates });
       const limits = {
         ...options.limits,
         ...readConnectionLimits(options.configs, emptyImage, name),
