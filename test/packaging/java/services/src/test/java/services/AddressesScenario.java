@@ -24,6 +24,9 @@ abstract class AddressesScenario {
     void storesTheLastCityOfEachCustomer(TestCluster kafka) {
         kafka.produce("moves", "ann", "Oslo");
         kafka.produce("moves", "ann", "Rome");
+        // Otherwise the consumer may fetch the next record early, and store it after an outage that loses this one.
+        // The explorer then cannot tell which record the outage has hit, and reports the same bug a second time.
+        kafka.waitForLag("addresses");
         kafka.produce("moves", "bob", "Lima");
         kafka.waitForLag("addresses");
 
