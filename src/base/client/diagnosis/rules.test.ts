@@ -48,7 +48,7 @@ const reading = (waitingMs: number) => [
     ...{ topic: 'orders', partition: 0, offset: 100n, isCommitted: true, endOffset: 200n, emptyUpTo: 100n, hasSeenRecord: true },
     ...{ isSubscribed: true, owner: null, fetch: null, waitingMs, ownedMs: 0, restarts: 0, lastRestartAgeMs: 0 },
     ...{ commits: [{ consumed: 500, busyMs: 10_000, lag: 100 }], inputs: [50], lags: [100] },
-    ...{ ends: [{ offset: 100n, ageMs: 10_000 + waitingMs }], unchangedMs: waitingMs, unassignedMs: -1 },
+    ...{ ends: [{ offset: 100n, ageMs: 10_000 + waitingMs }], unchangedMs: waitingMs, unassignedMs: -1, ambiguousLeaderEpoch: -1 },
   },
 ];
 const awaiting = (waitedMs: number) => ({

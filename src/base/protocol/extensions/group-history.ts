@@ -91,6 +91,11 @@ export const describeGroupHistory = defineApi({
           { nullable: '0+' },
         ),
         /**
+         * If `fetch` is unknown because several connections match `owner` and disagree, the epoch of the partition leader that has reported
+         * them. Otherwise -1.
+         */
+        ambiguousLeaderEpoch: int32({ tag: 0, default: -1 }),
+        /**
          * The recent offset commits, oldest first. `consumed` is how far the commit advanced the offset, and `busyMs` is how long consuming
          * these records took. `lag` is the lag that remained after the commit.
          */

@@ -61,7 +61,7 @@ export function nextFacts(previous: PartitionFacts | undefined, sample: Partitio
   const offset = sample.committedOffset ?? startOffsetOf(same, sample);
   const unread = countUnread(sample, offset, same?.offset === offset);
   const lag = sample.committedOffset === null ? Number.NaN : unread;
-  const fetch = same && lastFetchOf(same, sample, offset, interval);
+  const { fetch, ambiguousLeaderEpoch } = same === undefined ? noFetch : lastFetchOf(same, sample, offset, interval);
   const owner = ownerOf(previous, sample, offset, fetch);
   const input = previous && logEndOffset !== null && previous.endOffset >= 0n ? Number(logEndOffset - previous.endOffset) : undefined;
   const inputs = previous?.inputs ?? [];
@@ -78,7 +78,8 @@ export function nextFacts(previous: PartitionFacts | undefined, sample: Partitio
     isSubscribed: sample.isSubscribed ?? previous?.isSubscribed ?? true,
     owner,
     ...waitOf(same, unread > 0 && !sample.measured.waitsForTransaction, Number.isNaN(unread), owner, sample, interval),
-    fetch: fetch ?? null,
+    fetch,
+    ambiguousLeaderEpoch,
     commits: previous === undefined ? [] : commitsOf(previous, sample, { lag, input, owner }, interval),
     inputs: input === undefined ? inputs : [...inputs, (Math.max(0, input) * 1000) / Math.max(1, interval.elapsedMs)].slice(-keptInputs),
     lags: [...(previous?.lags ?? []), lag].slice(-keptLags),
@@ -134,14 +135,19 @@ function firstUnreadOf(same: PartitionFacts | undefined, { firstUnreadOffset, la
   return { emptyUpTo: firstUnreadOffset, hasSeenRecord: firstUnreadOffset < lastStableOffset! };
 }
 
+type LastFetch = Pick<PartitionFacts, 'fetch' | 'ambiguousLeaderEpoch'>;
+const noFetch: LastFetch = { fetch: null, ambiguousLeaderEpoch: -1 };
+
 /**
  * Finds the last fetch of the member that owns the partition. Several connections can match that member, because other groups can use the
- * same client id. Returns null if these connections disagree, for example if only some are still fetching.
+ * same client id. The fetch is null if these connections disagree, for example if only some are still fetching.
  */
-function lastFetchOf(same: PartitionFacts, sample: PartitionSample, offset: bigint, { elapsedMs }: Interval) {
+function lastFetchOf(same: PartitionFacts, sample: PartitionSample, offset: bigint, { elapsedMs }: Interval): LastFetch {
   const { fetches, owner, measured, leaderEpoch } = sample;
   const isSameOwner = owner === undefined || owner.memberId === same.owner?.memberId;
-  if (fetches === undefined) return isSameOwner ? same.fetch : null;
+  if (fetches === undefined) return isSameOwner ? same : noFetch;
+  // A consumer that hangs never asks a new leader. So the fetches there only seem to agree, and may all come from other groups.
+  if (isSameOwner && same.ambiguousLeaderEpoch >= 0 && same.ambiguousLeaderEpoch !== leaderEpoch) return same;
   const candidates = fetches
     .filter(({ limit }) => limit >= offset)
     .map((each) => ({
@@ -154,13 +160,14 @@ function lastFetchOf(same: PartitionFacts, sample: PartitionSample, offset: bigi
   // Keep a fetch that an earlier leader has reported, because a new leader does not know about it. If the same leader no longer reports a
   // fetch, its connection has closed. The consumer may then have crashed, so the old fetch is no evidence that it hangs.
   const inherited = owner && isSameOwner && same.fetch?.leaderEpoch !== leaderEpoch ? same.fetch : null;
-  if (candidates.length === 0) return inherited && { ...inherited, ageMs: inherited.ageMs + elapsedMs };
+  if (candidates.length === 0) return { ...noFetch, fetch: inherited && { ...inherited, ageMs: inherited.ageMs + elapsedMs } };
   // If the partition has no owner, prefer the connections that have stopped fetching. A consumer that was removed from its group no longer
   // fetches.
   const away = candidates.filter(({ ageMs }) => ageMs >= awayAfterMs);
   const likely = owner === undefined && away.length > 0 ? away : candidates;
   const stories = new Set(likely.map((each) => (each.ageMs >= awayAfterMs ? 'away' : each.offset > offset)));
-  return stories.size === 1 ? likely.reduce((newest, each) => (each.ageMs < newest.ageMs ? each : newest)) : null;
+  if (stories.size > 1) return { fetch: null, ambiguousLeaderEpoch: leaderEpoch };
+  return { ...noFetch, fetch: likely.reduce((newest, each) => (each.ageMs < newest.ageMs ? each : newest)) };
 }
 
 /**
@@ -171,7 +178,7 @@ function ownerOf(
   previous: PartitionFacts | undefined,
   { owner, isUnassigned }: PartitionSample,
   offset: bigint,
-  fetch: PartitionFacts['fetch'] | undefined,
+  fetch: PartitionFacts['fetch'],
 ) {
   if (owner !== undefined) return { ...owner, isPresent: true };
   if (!previous?.owner) return null;
