@@ -1,4 +1,5 @@
-import { type PlatformFile, type SimulatedNode, sleep, ThreadPool } from '#platform';
+import { type PlatformFile, sleep, ThreadPool } from '#platform';
+import type { SimulatedNode } from '#simulated';
 import { Semaphore } from '#util';
 
 const threads = 4;

@@ -1,6 +1,6 @@
 import type { MetadataImage } from '#metadata';
-import { SimulatedObjectServer, type SimulatedWorld } from '#platform';
 import type { Raft } from '#raft';
+import { SimulatedObjectServer, type SimulatedWorld } from '#simulated';
 import { FullOrHungDisk } from './checkers/full-or-hung-disk.ts';
 import { compareReplicas, findUnconvergedPartition } from './checkers/replica-sets.ts';
 import { RunningCheckers } from './checkers/running-checkers.ts';

@@ -1,4 +1,5 @@
-import { type DiskPersonalityName, SimulatedWorld } from '#platform';
+import type { DiskPersonalityName } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import { CarelessRun } from './careless/careless-run.ts';
 import { describePlan } from './plan/describe-plan.ts';
 import { drawPlan } from './plan/draw-plan.ts';

@@ -65,6 +65,10 @@ test("only tests and their helpers import another folder's testing.ts", () => {
   expect(imports.filter(({ from, to }) => /^#.*\/testing\.ts$/.test(to) && !/(\.test|\/testing)\.tsx?$/.test(from))).toEqual([]);
 });
 
+test('only tests and their helpers import the simulated platform, so that the package does not contain it', () => {
+  expect(programImports.filter(({ to }) => to === '#simulated')).toEqual([]);
+});
+
 test('http/ and the tools do not import the broker, so that they also work with a remote cluster', () => {
   const remote = ['http', 'admin', 'init', 'container', 'migrate'];
 

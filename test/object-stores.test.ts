@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, describe, onTestFinished, vi } from 'vitest';
-import { MemoryObjectStore, openObjectStore } from '#platform';
+import { openObjectStore } from '#platform';
+import { MemoryObjectStore } from '#simulated';
 import { testObjectStore } from './support/object-store-contract.ts';
 
 function openDirectory(retries = false) {

@@ -1,4 +1,4 @@
-import type { SimulatedWorld } from '#platform';
+import type { SimulatedWorld } from '#simulated';
 import { SimulatedClient } from '../clients/simulated-client.ts';
 import type { Plan } from '../plan/plan.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';

@@ -1,6 +1,7 @@
 import { Bucket, type Catalog, partitionKey, RestoreSource } from '#bucket';
 import { folders, numberOf, sequenceOfNumbered } from '#bucket/names.ts';
-import { type Clock, type Platform, Scheduler, type SimulatedObjectServer } from '#platform';
+import { type Clock, type Platform, Scheduler } from '#platform';
+import type { SimulatedObjectServer } from '#simulated';
 import type { PartitionLog } from '#storage/log/partition-log.ts';
 import type { SimulatedCluster } from '../simulated-cluster.ts';
 import { Violation } from '../violation.ts';

@@ -1,8 +1,8 @@
 import { restoreDirectories } from '#broker/restore/index.ts';
 import { dataPath, TestCluster } from '#broker/restore/testing.ts';
 import { Bucket, RestoreSource } from '#bucket';
-import { MemoryObjectStore, type SimulatedWorld } from '#platform';
 import { batchesIn } from '#protocol';
+import { MemoryObjectStore, type SimulatedWorld } from '#simulated';
 import { Violation } from '../violation.ts';
 import { decodeBatch } from './committed-logs.ts';
 

@@ -1,8 +1,8 @@
 import { type Cluster, RemoteCluster } from '#client';
-import type { SimulatedWorld } from '#platform';
 import { type Address, type Clock, NetworkError, type Platform, type Random, sleep } from '#platform';
 import { type Api, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
+import type { SimulatedWorld } from '#simulated';
 import { BrokerClient } from '#transport';
 
 const requestTimeoutMs = 4000;

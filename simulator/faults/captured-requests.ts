@@ -1,4 +1,5 @@
-import type { Address, SimulatedWorld } from '#platform';
+import type { Address } from '#platform';
+import type { SimulatedWorld } from '#simulated';
 import { brokerPort } from '../simulated-cluster.ts';
 
 const [saslHandshakeKey, saslAuthenticateKey] = [17, 36];

@@ -1,4 +1,4 @@
-import type { SimulatedObjectServer } from '#platform';
+import type { SimulatedObjectServer } from '#simulated';
 import type { ClusterAdmin } from '../clients/operator.ts';
 import type { WorkloadKind } from '../plan/plan.ts';
 import type { SimulatedCluster } from '../simulated-cluster.ts';

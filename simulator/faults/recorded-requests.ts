@@ -1,4 +1,4 @@
-import type { SimulatedWorld } from '#platform';
+import type { SimulatedWorld } from '#simulated';
 import type { WorkloadKind } from '../plan/plan.ts';
 import type { CapturedRequest, RequestCapture } from './captured-requests.ts';
 

@@ -1,7 +1,8 @@
 import { Bucket, Catalog, RestorePoint } from '#bucket';
-import { MemoryObjectStore, type StoredObject } from '#platform';
+import type { StoredObject } from '#platform';
 import { batchesIn } from '#protocol';
 import { HighWatermarkHold } from '#replication/high-watermark-hold.ts';
+import { MemoryObjectStore } from '#simulated';
 import { PartitionLog } from '#storage/log/partition-log.ts';
 import { type Mutant, replaceMethod } from './mutant.ts';
 

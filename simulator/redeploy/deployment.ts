@@ -1,7 +1,8 @@
 import { Broker } from '#broker';
 import { restoreDirectories, succeedOwner } from '#broker/restore/index.ts';
 import { Bucket, BucketError, DamagedBackupError, type RestorePoint, RestoreSource, readAnnouncement } from '#bucket';
-import { type Address, ignoreError, ObjectStoreError, type SimulatedObjectServer, type SimulatedWorld } from '#platform';
+import { type Address, ignoreError, ObjectStoreError } from '#platform';
+import type { SimulatedObjectServer, SimulatedWorld } from '#simulated';
 import { dataDirectory } from '../data-files.ts';
 import type { Configuration } from '../plan/plan.ts';
 import { brokerPort } from '../simulated-cluster.ts';

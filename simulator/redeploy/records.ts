@@ -1,8 +1,9 @@
 import { Bucket, findHole } from '#bucket';
-import { MemoryObjectStore, type Platform, sleep } from '#platform';
+import { type Platform, sleep } from '#platform';
 import { batchesIn, buildRecordBatch } from '#protocol';
 import { fetch } from '#protocol/apis/fetch.ts';
 import { produce } from '#protocol/apis/produce.ts';
+import { MemoryObjectStore } from '#simulated';
 import type { SimulatedClient } from '../clients/simulated-client.ts';
 import type { TopicPlan } from '../plan/plan.ts';
 import { Violation } from '../violation.ts';

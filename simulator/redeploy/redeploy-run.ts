@@ -1,5 +1,6 @@
 import { Bucket, BucketError, copyBackup, findTieredTopics, RestoreSource } from '#bucket';
-import { ObjectStoreError, type SeededRandom, SimulatedObjectServer, type SimulatedWorld, sleep } from '#platform';
+import { ObjectStoreError, type SeededRandom, sleep } from '#platform';
+import { SimulatedObjectServer, type SimulatedWorld } from '#simulated';
 import { SimulatedClient } from '../clients/simulated-client.ts';
 import { createTopicWithRetries } from '../clients/topic-requests.ts';
 import type { Plan } from '../plan/plan.ts';

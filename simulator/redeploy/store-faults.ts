@@ -1,4 +1,5 @@
-import { type SeededRandom, SimulatedObjectServer, type SimulatedWorld } from '#platform';
+import type { SeededRandom } from '#platform';
+import { SimulatedObjectServer, type SimulatedWorld } from '#simulated';
 import type { Access, Deployment } from './deployment.ts';
 import type { Mistake, Outage, StoreCondition } from './steps.ts';
 

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { SimulatedWorld } from '#platform';
 import { buildRecordBatch } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
+import { SimulatedWorld } from '#simulated';
 import { Hosts } from '../careless/hosts.ts';
 import { sendRecord } from '../careless/writer.ts';
 import { SimulatedClient } from '../clients/simulated-client.ts';

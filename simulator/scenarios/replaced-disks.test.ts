@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import { recoverCluster } from '#broker';
-import { simulatedPlatform } from '#platform';
+import { simulatedPlatform } from '#simulated';
 import { scenario } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 

@@ -1,6 +1,7 @@
 import { Bucket, RestoreSource } from '#bucket';
-import { type SimulatedObjectServer, sleep } from '#platform';
+import { sleep } from '#platform';
 import { deleteRecords } from '#protocol/apis/delete-records.ts';
+import type { SimulatedObjectServer } from '#simulated';
 import { BucketAuditor } from '../checkers/bucket-auditor.ts';
 import { CommittedLogs } from '../checkers/committed-logs.ts';
 import { type CopyStep, RestorePointChecker } from '../checkers/restore-points.ts';

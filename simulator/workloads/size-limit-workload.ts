@@ -1,7 +1,8 @@
-import { type SimulatedObjectServer, sleep } from '#platform';
+import { sleep } from '#platform';
 import { buildRecordBatch } from '#protocol';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { produce } from '#protocol/apis/produce.ts';
+import type { SimulatedObjectServer } from '#simulated';
 import { AllowedDeletionsChecker } from '../checkers/allowed-deletions.ts';
 import { BucketAuditor } from '../checkers/bucket-auditor.ts';
 import { CommittedLogs } from '../checkers/committed-logs.ts';

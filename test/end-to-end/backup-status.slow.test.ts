@@ -4,7 +4,8 @@ import type { BackupStatus } from '#admin';
 import { defaultBucketLimits } from '#bucket';
 import { runInProcess } from '#cli/testing-in-process.ts';
 import { createClient } from '#http/client/index.ts';
-import { MemoryObjectStore, ObjectStoreError } from '#platform';
+import { ObjectStoreError } from '#platform';
+import { MemoryObjectStore } from '#simulated';
 import { BrokersInProcess } from '../support/brokers-in-process.ts';
 import { eventually, http } from './cluster.ts';
 

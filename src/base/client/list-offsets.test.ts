@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { SimulatedWorld } from '#platform';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
+import { SimulatedWorld } from '#simulated';
 import type { Cluster } from './cluster.ts';
 import { findOffsetsOrThrow, latestTimestamp } from './list-offsets.ts';
 import { FakeCluster } from './testing.ts';

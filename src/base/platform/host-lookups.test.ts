@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { SimulatedWorld } from '#simulated';
 import { type DnsAnswer, HostLookups } from './host-lookups.ts';
-import { SimulatedWorld } from './simulated/world.ts';
 
 const first = { addresses: ['10.0.0.1'] };
 const second = { addresses: ['10.0.0.2'] };

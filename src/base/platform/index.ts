@@ -1,6 +1,7 @@
 /**
- * The only access to the operating system: clock, random numbers, disk, network and log output. Each interface has a Node and a simulated
- * implementation, and the same tests run on both. No other code in src/ may use node:fs, node:net, Date.now, Math.random or timers.
+ * The only access to the operating system: clock, random numbers, disk, network and log output. Each interface has a Node implementation
+ * here, and a simulated one in simulator/platform/. The same tests run on both.
+ * No other code in src/ may use node:fs, node:net, Date.now, Math.random or timers.
  */
 
 export { type AuditLine, type AuditOutput, formatAuditLine } from './audit-output.ts';
@@ -90,20 +91,12 @@ export { PausedWorkLimit } from './paused-work-limit.ts';
 export type { Platform } from './platform.ts';
 export type { Random } from './random.ts';
 export { Scheduler } from './scheduler.ts';
-export { HostClock, SimulatedClock } from './simulated/clock.ts';
 export { memoryDisk, SimulatedDisk } from './simulated/disk.ts';
 export type { DiskOperation, FaultScope } from './simulated/disk-faults.ts';
 export type { CrashMode } from './simulated/disk-image.ts';
 export { type DiskPersonalityName, diskPersonalityNames } from './simulated/disk-personality.ts';
-export { EventScheduler, type RunOptions, type RunOutcome } from './simulated/event-scheduler.ts';
-export type { LinkConditions } from './simulated/link.ts';
-export { SimulatedNetwork } from './simulated/network.ts';
-export { SimulatedNode } from './simulated/node.ts';
-export { SimulatedObjectServer } from './simulated/object-server.ts';
-export { MemoryObjectStore } from './simulated/object-store.ts';
 export { SeededRandom } from './simulated/random.ts';
 export type { DiskDelay, SimulatedDiskOptions } from './simulated/shared-disk-state.ts';
-export { SimulatedWorld, type SimulatedWorldOptions, simulatedPlatform } from './simulated/world.ts';
 export { ThreadPool, threadPool } from './thread-pool.ts';
 export { type ClientAuth, type ClientTls, certificateClock, type PeerCertificate, type ServerTls, type TlsVersion } from './tls.ts';
 export { programVersion } from './version.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { SimulatedWorld } from '#simulated';
 import { pinoLogger } from './node/pino-logger.ts';
-import { SimulatedWorld } from './simulated/world.ts';
 
 function createLogger(level: 'debug' | 'info' = 'info') {
   const world = new SimulatedWorld({ seed: 1 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { type Disk, DiskError, type DiskPersonalityName, nameRulesOf, SeededRandom, SimulatedDisk, SimulatedWorld } from './index.ts';
+import { SimulatedWorld } from '#simulated';
+import { type Disk, DiskError, type DiskPersonalityName, nameRulesOf, SeededRandom, SimulatedDisk } from './index.ts';
 import { SimulatedFileSystem } from './simulated/file-system.ts';
 import { SharedDiskState } from './simulated/shared-disk-state.ts';
 

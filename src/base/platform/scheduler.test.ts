@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { SimulatedWorld } from '#simulated';
 import { finishSteps, type Steps, type Task, wait } from '#util';
 import { sleep } from './clock.ts';
 import { Scheduler } from './scheduler.ts';
-import { SimulatedWorld } from './simulated/world.ts';
 
 /** An event loop whose time advances only when work spends it. */
 class Loop {

@@ -1,7 +1,8 @@
 import { AssertionError } from 'node:assert/strict';
 import { expect, test, vi } from 'vitest';
+import { SimulatedWorld } from '#simulated';
 import { Semaphore } from '#util';
-import { Backoff, background, backoffMs, ignoreError, resultWithin, retry, SimulatedWorld, silentLogger, sleep } from './index.ts';
+import { Backoff, background, backoffMs, ignoreError, resultWithin, retry, silentLogger, sleep } from './index.ts';
 
 const world = new SimulatedWorld({ seed: 'toolkit' });
 const { clock } = world.node('host').platform;

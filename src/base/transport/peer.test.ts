@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { SimulatedWorld } from '#platform';
 import { decodeRequest, decodeRequestHeader, encodeResponse, type ResponseInput } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { heartbeat } from '#protocol/apis/heartbeat.ts';
+import { SimulatedWorld } from '#simulated';
 import { BrokerClient } from './broker-client.ts';
 import { KafkaServer } from './kafka-server.ts';
 import type { Peer } from './peer.ts';

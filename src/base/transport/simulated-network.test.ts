@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
-import { NetworkError, SimulatedWorld, sleep } from '#platform';
+import { NetworkError, sleep } from '#platform';
 import { decodeRequest, decodeRequestHeader, encodeResponse } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { heartbeat } from '#protocol/apis/heartbeat.ts';
+import { SimulatedWorld } from '#simulated';
 import { BrokerClient } from './broker-client.ts';
 import { type ClientConnection, KafkaServer } from './index.ts';
 

@@ -2,7 +2,6 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encodeRecord, initialMetadataVersion } from '#metadata';
 import { configRecord, createUuid, topicRecords } from '#metadata/testing.ts';
-import { SimulatedWorld } from '#platform';
 import { allocateProducerIds } from '#protocol/apis/allocate-producer-ids.ts';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { describeCluster } from '#protocol/apis/describe-cluster.ts';
@@ -10,6 +9,7 @@ import { describeConfigs } from '#protocol/apis/describe-configs.ts';
 import { listPartitionReassignments } from '#protocol/apis/list-partition-reassignments.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { SimulatedWorld } from '#simulated';
 import { Broker } from './broker.ts';
 
 const maxInt32 = 2 ** 31 - 1;

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { NetworkError, SimulatedWorld, silentLogger } from '#platform';
+import { NetworkError, silentLogger } from '#platform';
 import { KafkaError } from '#protocol';
+import { SimulatedWorld } from '#simulated';
 import type { ControllerChannel } from './requests/controller-channel.ts';
 import { BrokerLifecycle } from './services/membership/lifecycle.ts';
 

@@ -14,7 +14,7 @@ import {
   MetadataLoader,
 } from '#metadata';
 import { topicRecords } from '#metadata/testing.ts';
-import { type Address, type Clock, type Logger, type PeerCertificate, type Platform, SimulatedWorld, silentLogger } from '#platform';
+import { type Address, type Clock, type Logger, type PeerCertificate, type Platform, silentLogger } from '#platform';
 import {
   type Api,
   batchesIn,
@@ -34,6 +34,7 @@ import type { LocalPartitions, Partition, ReplicaManager, ReplicationPeers, Vali
 import { appendTo, assumeValid } from '#replication/testing.ts';
 import type { SchemaCodecs } from '#schemas';
 import { type Authorizer, SuperUsers } from '#security';
+import { SimulatedWorld } from '#simulated';
 import { LogDirectory } from '#storage';
 import {
   anonymous,

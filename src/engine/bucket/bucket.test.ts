@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { MemoryObjectStore, ObjectStoreError, SimulatedWorld } from '#platform';
+import { ObjectStoreError } from '#platform';
+import { MemoryObjectStore, SimulatedWorld } from '#simulated';
 import { Bucket } from './bucket.ts';
 
 test('the probe accepts a store that allows one change per second to each object, as Cloudflare R2 does', async () => {

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { MemoryObjectStore } from '#platform';
 import { batchesIn } from '#protocol';
+import { MemoryObjectStore } from '#simulated';
 import { readAnnouncement, writeAnnouncement } from './announcement.ts';
 import { Bucket } from './bucket.ts';
 import { copyBackup } from './copy.ts';

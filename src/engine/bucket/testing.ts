@@ -1,9 +1,10 @@
 /** Test utilities: a real uploader and a bucket in memory, for a cluster that is only a list of batches for each partition. */
 import { applyRecords, emptyImage, type MetadataImage } from '#metadata';
 import { createUuid, removeTopicRecord, topicRecords } from '#metadata/testing.ts';
-import { type Clock, SimulatedObjectServer, SimulatedWorld, silentLogger } from '#platform';
+import { type Clock, silentLogger } from '#platform';
 import { batchesIn, buildEndTransactionMarker, buildRecordBatch, RecordBatch, type RecordBatchInput } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { SimulatedObjectServer, SimulatedWorld } from '#simulated';
 import { Bucket } from './bucket.ts';
 import { type BucketLimits, defaultBucketLimits } from './limits.ts';
 import { numberedName } from './names.ts';

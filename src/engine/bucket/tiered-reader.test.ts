@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { MemoryObjectStore, SimulatedWorld, silentLogger, sleep } from '#platform';
+import { silentLogger, sleep } from '#platform';
 import { batchesIn, buildRecordBatch } from '#protocol';
+import { MemoryObjectStore, SimulatedWorld } from '#simulated';
 import { Bucket } from './bucket.ts';
 import { Catalog } from './catalog.ts';
 import { EntryWriter } from './entry-writer.ts';

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import { applyRecords, initialMetadataVersion } from '#metadata';
-import { MemoryObjectStore, NodeClock, SeededRandom } from '#platform';
+import { NodeClock, SeededRandom } from '#platform';
 import { buildEndTransactionMarker, buildRecordBatch, encodeWithPrefix } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { offsetCommitKey, offsetCommitValue } from '#protocol/stored/offsets.ts';
+import { MemoryObjectStore } from '#simulated';
 import { Bucket } from './bucket.ts';
 import { Catalog } from './catalog.ts';
 import { EntryWriter } from './entry-writer.ts';

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
+import { silentLogger } from '#platform';
 import { decodeMetadataRecord, type MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { CommittedRecords } from '#raft';
+import { SimulatedWorld, simulatedPlatform } from '#simulated';
 import { finishSteps } from '#util';
 import { encodeRecord } from './image/records.ts';
 import { MetadataLoader, snapshotRecords } from './loader.ts';

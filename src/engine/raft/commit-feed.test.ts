@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
-import { SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
+import { silentLogger } from '#platform';
 import { buildRecordBatch } from '#protocol';
+import { SimulatedWorld, simulatedPlatform } from '#simulated';
 import type { PartitionLog } from '#storage';
 import { CommitFeed } from './commit-feed.ts';
 

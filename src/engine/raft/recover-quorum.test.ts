@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { simulatedPlatform } from '#platform';
+import { simulatedPlatform } from '#simulated';
 import { recoverQuorum, type SurvivingLog } from './recover-quorum.ts';
 import { startThreeBrokers, TestHosts } from './testing.ts';
 

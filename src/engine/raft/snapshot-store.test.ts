@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
+import { silentLogger } from '#platform';
+import { SimulatedWorld, simulatedPlatform } from '#simulated';
 import { SnapshotStore } from './snapshot-store.ts';
 
 test('a second call of completeDownload during the verification of a snapshot returns the same snapshot', async () => {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { type Disk, simulatedPlatform } from '#platform';
+import type { Disk } from '#platform';
+import { simulatedPlatform } from '#simulated';
 import { StoppedQuorum } from './stopped-quorum.ts';
 import { startThreeBrokers, type TestHosts } from './testing.ts';
 

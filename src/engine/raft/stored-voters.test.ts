@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { memoryDisk, SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
+import { memoryDisk, silentLogger } from '#platform';
+import { SimulatedWorld, simulatedPlatform } from '#simulated';
 import { SnapshotStore } from './snapshot-store.ts';
 import { readStoredVoters } from './stored-voters.ts';
 import { metadataDirectory, storeVoters, voter } from './testing.ts';

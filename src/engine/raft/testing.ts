@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
-import { type CrashMode, type Disk, SeededRandom, SimulatedWorld, simulatedPlatform } from '#platform';
+import { type CrashMode, type Disk, SeededRandom } from '#platform';
+import { SimulatedWorld, simulatedPlatform } from '#simulated';
 import { buildRaftBatch, encodeControlRecord } from './control-records.ts';
 import { metadataTopicName } from './metadata-log.ts';
 import { RaftNode } from './raft-node.ts';

@@ -1,9 +1,10 @@
 /** Test helpers for replication: a broker with a simulated disk, and a metadata log that commits batch by batch. */
 
 import { encodeRecord, initialMetadataVersion, MetadataLoader } from '#metadata';
-import { type Platform, SimulatedWorld, silentLogger } from '#platform';
+import { type Platform, silentLogger } from '#platform';
 import { batchesIn, buildRecordBatch, KafkaError, type RecordBatchInput } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { SimulatedWorld } from '#simulated';
 import { defaultLogConfig, type LogConfig, LogDirectory, type PartitionLog, type ReplicaLog } from '#storage';
 import type { Leadership } from './leader.ts';
 import { Partition, type PartitionDependencies } from './partition.ts';

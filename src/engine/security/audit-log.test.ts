@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { type AuditLine, createLeveledLogger, DiskError, levelsOf, SimulatedWorld, silentLogger } from '#platform';
+import { type AuditLine, createLeveledLogger, DiskError, levelsOf, silentLogger } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import { AuditLog } from './audit-log.ts';
 import { type AuditWriterOptions, createAuditWriter } from './audit-writer.ts';
 

@@ -1,10 +1,11 @@
 import { beforeEach, expect, test } from 'vitest';
-import { type Address, type Logger, SimulatedWorld, silentLogger } from '#platform';
+import { type Address, type Logger, silentLogger } from '#platform';
 import { decodeRequest, decodeRequestHeader, encodeResponse, type KafkaError } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { heartbeat } from '#protocol/apis/heartbeat.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
+import { SimulatedWorld } from '#simulated';
 import { BrokerClient, type ClientConnection, KafkaServer, plaintextListener } from '#transport';
 import { BrokerAuthenticator, BrokerCredentials } from './index.ts';
 

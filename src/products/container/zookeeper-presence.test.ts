@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { resultWithin, SimulatedWorld, sleep } from '#platform';
+import { resultWithin, sleep } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import { loadContainerSettings } from './load.ts';
 import type { BrokerStart } from './settings.ts';
 import { ZooKeeperPresence } from './zookeeper-presence.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { SimulatedWorld } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import { encodeInSteps, toJson, toJsonInSteps } from './json.ts';
 
 const offsets = Array.from({ length: 20_000 }, (_, partition) => ({

@@ -1,5 +1,6 @@
-import { type Platform, SeededRandom, type SimulatedDisk, type SimulatedNode, SimulatedWorld } from '#platform';
+import { type Platform, SeededRandom, type SimulatedDisk } from '#platform';
 import { batchesIn, buildEndTransactionMarker, KafkaError } from '#protocol';
+import { type SimulatedNode, SimulatedWorld } from '#simulated';
 import { LogDirectory, type PartitionLog } from '#storage';
 import { batchOf, segmentOffsetsOf } from '#storage/testing.ts';
 import { configFor, directoryPath, journalFileBytes, maxJournalAppendBytes, readLog } from './check.ts';

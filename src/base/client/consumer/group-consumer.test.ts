@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { NetworkError, SimulatedWorld } from '#platform';
+import { NetworkError } from '#platform';
 import type { ConsumerGroupHeartbeatRequest } from '#protocol/apis/consumer-group-heartbeat.ts';
 import type { OffsetCommitRequest } from '#protocol/apis/offset-commit.ts';
+import { SimulatedWorld } from '#simulated';
 import { FakeCluster, idOf, type Sent } from '../testing.ts';
 import { GroupConsumer } from './group-consumer.ts';
 

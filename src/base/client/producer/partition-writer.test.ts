@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { NetworkError, SimulatedWorld } from '#platform';
+import { NetworkError } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
+import { SimulatedWorld } from '#simulated';
 import { UnknownOutcomeError } from '../unknown-outcome.ts';
 import { PartitionWriter, type PartitionWriterOptions } from './partition-writer.ts';
 import { FakeLeader, responseWith, type SentBatch } from './testing.ts';

@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
-import { NetworkError, SimulatedWorld } from '#platform';
+import { NetworkError } from '#platform';
 import { type InvalidRecordsError, RecordBatch } from '#protocol';
+import { SimulatedWorld } from '#simulated';
 import { PartitionWriter } from './partition-writer.ts';
 import { SharedWriter } from './shared-writer.ts';
 import { FakeLeader, responseWith } from './testing.ts';

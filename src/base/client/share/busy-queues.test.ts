@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { SimulatedWorld, sleep } from '#platform';
+import { sleep } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import { readMetadata } from '../read-metadata.ts';
 import { BusyQueues, prepareIntervalMs } from './busy-queues.ts';
 import { IdleWorkers } from './idle-workers.ts';

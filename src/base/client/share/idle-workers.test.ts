@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { SimulatedWorld, sleep } from '#platform';
+import { sleep } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import { readMetadata } from '../read-metadata.ts';
 import { claimRecords } from './claims.ts';
 import { IdleWorkers, maxWatchedQueues } from './idle-workers.ts';

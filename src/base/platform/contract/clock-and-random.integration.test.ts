@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { sleep } from '../index.ts';
-import { platformsUnderTest } from './harness.ts';
+import { platformsUnderTest } from './testing.ts';
 
 describe.each(platformsUnderTest)('clock of the $name platform', ({ run }) => {
   test('a timer fires exactly once, and never before its delay has passed', () =>

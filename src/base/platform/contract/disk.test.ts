@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type Disk, DiskError, ifExists, readTextIfExists } from '../index.ts';
-import { disksUnderTest, type TestContext } from './harness.ts';
+import { disksUnderTest, type TestContext } from './testing.ts';
 
 const text = (value: string): Buffer => Buffer.from(value);
 

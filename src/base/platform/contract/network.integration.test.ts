@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type Connection, NetworkError } from '../index.ts';
-import { platformsUnderTest, type TestContext } from './harness.ts';
+import { platformsUnderTest, type TestContext } from './testing.ts';
 
 describe.each(platformsUnderTest)('network of the $name platform', ({ run }) => {
   const testNetwork = (name: string, body: (context: TestContext) => Promise<void>): void => {

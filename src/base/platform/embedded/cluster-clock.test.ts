@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { ClusterClock, EventScheduler, HostClock, SimulatedClock } from '../index.ts';
+import { EventScheduler, HostClock, SimulatedClock } from '#simulated';
+import { ClusterClock } from '../index.ts';
 
 /** Creates a cluster clock on a simulated host clock. `stall` advances the host clock without running timers. */
 function createFakeClusterClock() {

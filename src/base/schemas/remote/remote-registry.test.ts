@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { SimulatedWorld, type TextRequest, type TextResponse } from '#platform';
+import type { TextRequest, TextResponse } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import type { RemoteRegistryOptions } from './registry-connection.ts';
 import { RemoteRegistry } from './remote-registry.ts';
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { encodeRecord, initialMetadataVersion } from '#metadata';
 import { configRecord, createUuid, topicRecords } from '#metadata/testing.ts';
-import { SimulatedWorld } from '#platform';
 import { buildRecordBatch } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { SimulatedWorld } from '#simulated';
 import { Broker } from '../broker.ts';
 
 const limit = 'log.retention.total.size';

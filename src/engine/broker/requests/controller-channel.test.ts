@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { NetworkError, SimulatedWorld } from '#platform';
+import { NetworkError } from '#platform';
 import { allocateProducerIds } from '#protocol/apis/allocate-producer-ids.ts';
+import { SimulatedWorld } from '#simulated';
 import { BrokerClient, type Peer, type PeerClient } from '#transport';
 import { ControllerChannel } from './controller-channel.ts';
 

@@ -2,10 +2,11 @@
 import { Bucket, RestoreSource } from '#bucket';
 import { withRetry } from '#client';
 import type { MetadataImage } from '#metadata';
-import { MemoryObjectStore, type SimulatedNode, SimulatedWorld, sleep } from '#platform';
+import { sleep } from '#platform';
 import { batchesIn, buildRecordBatch, KafkaError, type RecordBatchInput } from '#protocol';
 import { fetch } from '#protocol/apis/fetch.ts';
 import { produce } from '#protocol/apis/produce.ts';
+import { MemoryObjectStore, type SimulatedNode, SimulatedWorld } from '#simulated';
 import { Broker } from '../broker.ts';
 import type { LocalCluster } from '../requests/local-cluster.ts';
 import { type RestoreOptions, type RestorePlan, restoreDirectories } from './restore-directories.ts';

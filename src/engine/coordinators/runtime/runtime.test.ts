@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, expect, test } from 'vitest';
-import { SimulatedWorld, silentLogger } from '#platform';
+import { silentLogger } from '#platform';
 import { KafkaError, ProtocolError } from '#protocol';
+import { SimulatedWorld } from '#simulated';
 import type { CoordinatorCore, EndTransactionMarker, RecordCodec, RecordPosition } from './core.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 import { CoordinatorRuntime } from './runtime.ts';

@@ -1,7 +1,8 @@
 import { beforeEach, expect, test } from 'vitest';
-import { SimulatedWorld, silentLogger } from '#platform';
+import { silentLogger } from '#platform';
 import type { ErrorName } from '#protocol';
 import type { WriteTxnMarkersRequestInput, WriteTxnMarkersResponse } from '#protocol/apis/write-txn-markers.ts';
+import { SimulatedWorld } from '#simulated';
 import type { MarkersToWrite } from './decision.ts';
 import { MarkerSender } from './marker-sender.ts';
 

@@ -1,7 +1,8 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { SimulatedWorld, silentLogger } from '#platform';
+import { silentLogger } from '#platform';
 import { KafkaError } from '#protocol';
 import type { WriteTxnMarkersRequestInput, WriteTxnMarkersResponse } from '#protocol/apis/write-txn-markers.ts';
+import { SimulatedWorld } from '#simulated';
 import { MemoryLog } from '../runtime/testing.ts';
 import { transactionRecordCodec } from './records.ts';
 import { testSettings, transactionalId } from './testing.ts';

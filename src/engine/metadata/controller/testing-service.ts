@@ -1,6 +1,7 @@
-import { type Clock, type Logger, SeededRandom, SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
+import { type Clock, type Logger, SeededRandom, silentLogger } from '#platform';
 import { KafkaError } from '#protocol';
 import type { CommittedRecords } from '#raft';
+import { SimulatedWorld, simulatedPlatform } from '#simulated';
 import { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { MetadataLoader } from '../loader.ts';
 import { brokerHeartbeatApi } from './broker-heartbeat.ts';

@@ -1,5 +1,6 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import { memoryDisk, NodeClock, SimulatedWorld, silentLogger } from '#platform';
+import { memoryDisk, NodeClock, silentLogger } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import type { ClientConnection } from '#transport';
 import { BrokerAuthenticator } from '../broker-authenticator.ts';
 import { BrokerCredentials } from '../broker-credentials.ts';

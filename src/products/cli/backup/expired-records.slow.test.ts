@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { TestCluster } from '#broker/restore/testing.ts';
 import { createTopic } from '#client';
 import { type KafkaCluster, startCluster } from '#embed';
-import { SimulatedWorld } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import { runMain } from '../testing.ts';
 import { runInProcess } from '../testing-in-process.ts';
 

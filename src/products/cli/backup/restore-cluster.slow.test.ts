@@ -8,8 +8,9 @@ import { TestCluster } from '#broker/restore/testing.ts';
 import { RestorePoint } from '#bucket';
 import { createTopic } from '#client';
 import { startCluster } from '#embed';
-import { type ObjectStore, openObjectStore, SimulatedWorld } from '#platform';
+import { type ObjectStore, openObjectStore } from '#platform';
 import type { Acl } from '#security';
+import { SimulatedWorld } from '#simulated';
 import { hasOwnNetwork } from '../testing.ts';
 import { runInProcess } from '../testing-in-process.ts';
 

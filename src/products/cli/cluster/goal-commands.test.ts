@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { FakeCluster } from '#client/testing.ts';
-import { EventScheduler, HostClock, SimulatedClock } from '#platform';
+import { EventScheduler, HostClock, SimulatedClock } from '#simulated';
 import { mayHaveCaKey } from './goal-commands.ts';
 
 test.each([

@@ -1,7 +1,8 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { FakeCluster } from '#client/testing.ts';
-import { EventScheduler, HostClock, NetworkError, SimulatedClock } from '#platform';
+import { NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
+import { EventScheduler, HostClock, SimulatedClock } from '#simulated';
 import { balanceGoal, type Goal, retirementGoal } from './goal.ts';
 import { runGoal } from './run-goal.ts';
 

@@ -1,9 +1,10 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { KnownTopic } from '#client';
-import { type Clock, NetworkError, SimulatedWorld } from '#platform';
+import { type Clock, NetworkError } from '#platform';
 import { buildRecordBatch } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import type { ListOffsetsRequest } from '#protocol/apis/list-offsets.ts';
+import { SimulatedWorld } from '#simulated';
 import type { HttpProblem } from '../errors/problem.ts';
 import { defaultRetryTimeouts } from '../server/retry-timeouts.ts';
 import { FakeBackend, type SentRequest } from '../testing.ts';

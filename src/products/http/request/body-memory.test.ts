@@ -1,6 +1,7 @@
 import { fastify } from 'fastify';
 import { expect, onTestFinished, test } from 'vitest';
-import { NodeClock, SimulatedWorld } from '#platform';
+import { NodeClock } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import { anonymous, MemoryBudget, permanentLogin } from '#transport';
 import { defaultHttpLimits } from '../server/http-limits.ts';
 import { joinResponse, limitBodyMemory } from './body-memory.ts';

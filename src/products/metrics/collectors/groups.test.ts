@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Cluster } from '#client';
 import { FakeCluster } from '#client/testing.ts';
-import { SimulatedWorld } from '#platform';
 import { zeroUuid } from '#protocol';
+import { SimulatedWorld } from '#simulated';
 import { MetricSamples, type ScrapeContext } from '../metric-samples.ts';
 import { groupCollector } from './groups.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
+import { MemoryObjectStore } from '#simulated';
 import { ObjectStoreError } from '../../object-store.ts';
-import { MemoryObjectStore } from '../../simulated/object-store.ts';
 import { NodeClock } from '../clock.ts';
 import { RetryingObjectStore } from './retrying-store.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { MetadataDelta } from '#metadata';
-import { SimulatedWorld } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import { NewTopics } from './new-topics.ts';
 
 const topicCreation = {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { MetadataDelta, PartitionImage } from '#metadata';
-import { SimulatedWorld } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import { EventLog } from './event-log.ts';
 
 const noChanges: MetadataDelta = {

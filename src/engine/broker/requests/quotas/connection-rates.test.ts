@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { EffectiveConfigs } from '#metadata';
-import { SimulatedWorld } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import { ConnectionRates } from './connection-rates.ts';
 import { Quota } from './quota.ts';
 import { createQuotasImage } from './testing.ts';

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { SimulatedWorld, silentLogger } from '#platform';
+import { silentLogger } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import { ReadinessLogger } from './readiness-logger.ts';
 
 /** Starts a ReadinessLogger for a fake broker. */

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { type Clock, Scheduler, SimulatedWorld, type Timer } from '#platform';
+import { type Clock, Scheduler, type Timer } from '#platform';
+import { SimulatedWorld } from '#simulated';
 import { Broker } from '../../broker.ts';
 import { StallDetector } from './stall-detector.ts';
 

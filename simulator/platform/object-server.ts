@@ -1,7 +1,7 @@
-import type { Clock } from '../clock.ts';
-import { type ObjectStore, ObjectStoreError, type StoredObject } from '../object-store.ts';
+import type { Clock } from '#platform/clock.ts';
+import { type ObjectStore, ObjectStoreError, type StoredObject } from '#platform/object-store.ts';
+import type { SeededRandom } from '#platform/simulated/random.ts';
 import { MemoryObjectStore } from './object-store.ts';
-import type { SeededRandom } from './random.ts';
 import type { SimulatedWorld } from './world.ts';
 
 const timeoutMs = 250;

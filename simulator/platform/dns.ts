@@ -1,4 +1,4 @@
-import type { DnsAnswer } from '../host-lookups.ts';
+import type { DnsAnswer } from '#platform/host-lookups.ts';
 
 /** The IP addresses of simulated hosts, and what DNS answers for their names. Without faults, answers are immediate and correct. */
 export class SimulatedDns {

@@ -1,11 +1,11 @@
 import type { Socket } from 'node:net';
+import { ConnectionEvents } from '#platform/connection-events.ts';
+import type { FileRange } from '#platform/disk.ts';
+import type { HostLookup } from '#platform/host-lookups.ts';
+import type { Address, Connection } from '#platform/network.ts';
+import { NetworkError } from '#platform/network-errors.ts';
+import { maxPendingWriteBytes } from '#platform/write-buffer-limit.ts';
 import { isBytes } from '#util';
-import { ConnectionEvents } from '../connection-events.ts';
-import type { FileRange } from '../disk.ts';
-import type { HostLookup } from '../host-lookups.ts';
-import type { Address, Connection } from '../network.ts';
-import { NetworkError } from '../network-errors.ts';
-import { maxPendingWriteBytes } from '../write-buffer-limit.ts';
 import type { EventScheduler } from './event-scheduler.ts';
 import type { EventOwner } from './events.ts';
 import { SimulatedSocket } from './socket.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Connection, type FileRange, sleep } from '../index.ts';
+import { type Connection, type FileRange, sleep } from '#platform';
 import { SimulatedWorld } from './world.ts';
 
 /** Creates two hosts: 'b' runs an echo server on port 9092, and 'a' is connected to it. */

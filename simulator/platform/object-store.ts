@@ -1,4 +1,4 @@
-import { type ByteRange, type ObjectStore, ObjectStoreError, type StoredObject } from '../object-store.ts';
+import { type ByteRange, type ObjectStore, ObjectStoreError, type StoredObject } from '#platform/object-store.ts';
 
 /** An object store in memory, without delays or faults. */
 export class MemoryObjectStore implements ObjectStore {

@@ -1,13 +1,13 @@
-import type { Clock } from '../clock.ts';
-import { type HostLookup, HostLookups } from '../host-lookups.ts';
-import { isIpAddress } from '../ip-address.ts';
-import type { Address, Connection, Listener, Network } from '../network.ts';
-import { NetworkError } from '../network-errors.ts';
+import type { Clock } from '#platform/clock.ts';
+import { type HostLookup, HostLookups } from '#platform/host-lookups.ts';
+import { isIpAddress } from '#platform/ip-address.ts';
+import type { Address, Connection, Listener, Network } from '#platform/network.ts';
+import { NetworkError } from '#platform/network-errors.ts';
+import type { SeededRandom } from '#platform/simulated/random.ts';
 import { type ConnectionOwner, SimulatedConnection } from './connection.ts';
 import { SimulatedDns } from './dns.ts';
 import type { EventScheduler } from './event-scheduler.ts';
 import { defaultConditions, Link, type LinkConditions, loopbackConditions } from './link.ts';
-import type { SeededRandom } from './random.ts';
 import { Stream, type StreamContext } from './stream.ts';
 
 const loopbackHosts = ['localhost', '127.0.0.1', '::1'];

@@ -1,7 +1,7 @@
+import type { SeededRandom } from '#platform/simulated/random.ts';
 import type { EventScheduler } from './event-scheduler.ts';
 import type { EventOwner, SimulatedEvent } from './events.ts';
 import type { Link } from './link.ts';
-import type { SeededRandom } from './random.ts';
 
 /** TCP window: maximum number of bytes in flight or not yet read by the receiver. Further bytes wait in the sending process. */
 const windowBytes = 256 * 1024;

@@ -1,5 +1,5 @@
-import { type Clock, sleep, type Timer } from '../clock.ts';
-import { Scheduler } from '../scheduler.ts';
+import { type Clock, sleep, type Timer } from '#platform/clock.ts';
+import { Scheduler } from '#platform/scheduler.ts';
 import type { EventScheduler } from './event-scheduler.ts';
 import type { EventOwner, SimulatedEvent } from './events.ts';
 

@@ -1,10 +1,10 @@
-import { type Logger, silentLogger } from '../log.ts';
-import type { Platform } from '../platform.ts';
+import { type Logger, silentLogger } from '#platform/log.ts';
+import type { Platform } from '#platform/platform.ts';
+import { SeededRandom } from '#platform/simulated/random.ts';
 import { EventScheduler, type RunOptions, type RunOutcome } from './event-scheduler.ts';
 import type { SimulatedEvent } from './events.ts';
 import { SimulatedNetwork } from './network.ts';
 import { type NodeContext, SimulatedNode } from './node.ts';
-import { SeededRandom } from './random.ts';
 
 export interface SimulatedWorldOptions {
   /** Seed for all random decisions. Runs with the same seed are identical. */

@@ -1,5 +1,5 @@
 import { Duplex } from 'node:stream';
-import type { Address, Connection } from '../network.ts';
+import type { Address, Connection } from '#platform/network.ts';
 
 /**
  * A simulated connection with the interface of a Node socket, for an HTTP server. It implements only those members of net.Socket that HTTP

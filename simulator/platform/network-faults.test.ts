@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Connection } from '../index.ts';
+import type { Connection } from '#platform';
 import { SimulatedWorld } from './world.ts';
 
 /** Events and byte counts at one end of a connection. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { setImmediate } from '#platform/node/optimizations/real-timers.ts';
 import { Heap } from '#util';
-import { setImmediate } from '../node/optimizations/real-timers.ts';
 import { type EventOwner, runsBefore, type SimulatedEvent } from './events.ts';
 
 /** Reason why {@link EventScheduler.run} has ended: `forMs` has passed, `until` returned true, or no events were left. */

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { SimulatedWorld } from '#simulated';
 import {
   ClusterClock,
   type DiskPersonalityName,
@@ -10,7 +11,6 @@ import {
   NodeDisk,
   nodePlatform,
   type Platform,
-  SimulatedWorld,
   sleep,
 } from '../index.ts';
 import { OpenFiles } from '../node/open-files.ts';

@@ -1,0 +1,13 @@
+/**
+ * The simulated implementation of the platform: hosts with clocks and disks, a network, and a bucket. One seed decides every event.
+ * The simulator and tests import it as `#simulated`. The package does not contain it.
+ */
+
+export { HostClock, SimulatedClock } from './clock.ts';
+export { EventScheduler, type RunOptions, type RunOutcome } from './event-scheduler.ts';
+export type { LinkConditions } from './link.ts';
+export { SimulatedNetwork } from './network.ts';
+export { SimulatedNode } from './node.ts';
+export { SimulatedObjectServer } from './object-server.ts';
+export { MemoryObjectStore } from './object-store.ts';
+export { SimulatedWorld, type SimulatedWorldOptions, simulatedPlatform } from './world.ts';
