@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, posix } from 'node:path';
 import { entryPoints, root } from './bundle.ts';
 import { Declarations } from './declarations.ts';
+import { writeClientTypes } from './http-client.ts';
 import { addTier, removeTier } from './tiers.ts';
 
 /**
@@ -11,6 +12,7 @@ import { addTier, removeTier } from './tiers.ts';
  * the nearest package.json, so CommonJS programs need a copy.
  */
 export function writeDeclarations(directory: string): void {
+  writeClientTypes();
   const complete = mkdtempSync(join(tmpdir(), 'kafka-lite-types-'));
   try {
     const compiler = join(root, 'node_modules', '@typescript', 'native', 'bin', 'tsc');

@@ -1,6 +1,6 @@
 import { KafkaHttpError } from './error.ts';
 import { type Job, JobGivenUpError, type JobHandler, RejectJobError, RetryJobError } from './job.ts';
-import type { ClaimedRecords, RouteMethods } from './routes.ts';
+import type { ClaimedRecords, RouteMethods } from './route-types.ts';
 import { after, Condition, wait, withTimeout } from './wait.ts';
 
 /** How long a finished job waits for the other jobs of its claim, so that one request acknowledges them together. */

@@ -7,14 +7,15 @@ import { followRecords } from './follow-records.ts';
 import { fromJson } from './from-json.ts';
 import type { JobHandler } from './job.ts';
 import { type ClientOptions, type Input, type RequestOptions, Requests, type RouteCall } from './requests.ts';
-import { type RouteMethods, routes } from './routes.ts';
+import type { RouteMethods } from './route-types.ts';
+import { routes } from './routes.ts';
 import { type QueueWorker, type WorkOptions, work } from './work.ts';
 
 export { KafkaHttpError } from './error.ts';
 export type { SearchProgress, StreamOptions } from './follow-records.ts';
 export { type Job, JobGivenUpError, type JobHandler, RejectJobError, RetryJobError } from './job.ts';
 export type { ClientOptions, RequestOptions } from './requests.ts';
-export type * from './routes.ts';
+export type * from './route-types.ts';
 export type { QueueWorker, WorkOptions } from './work.ts';
 
 /** The client: a method for each route, and a worker for queues. */

@@ -1,4 +1,4 @@
-import type { ClaimedRecords } from './routes.ts';
+import type { ClaimedRecords } from './route-types.ts';
 
 /** A record of a queue, with the number of its deliveries. The client does not check that the value has the type `Value`. */
 export type Job<Value = unknown> = Omit<ClaimedRecords['records'][number], 'value'> & { value: Value };

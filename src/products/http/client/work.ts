@@ -2,7 +2,7 @@
 import { Claim, type ClaimContext, isPermanent } from './claim.ts';
 import { KafkaHttpError } from './error.ts';
 import { type Job, JobGivenUpError, type JobHandler } from './job.ts';
-import type { RouteMethods } from './routes.ts';
+import type { RouteMethods } from './route-types.ts';
 import { after, Condition, withTimeout } from './wait.ts';
 
 /** The most records that a broker returns in one claim. */

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { FakePartition } from '#client/testing.ts';
 import { buildEndTransactionMarker } from '#protocol';
-import type { RecordPage } from '../client/routes.ts';
+import type { RecordPage } from '../client/index.ts';
 import { eventsIn, type RecordServer, startRecordServer } from './testing.ts';
 
 const uncommitted = 'isolation=read_uncommitted';
