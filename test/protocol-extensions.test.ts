@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { allApis, type Message, privateApis } from '#protocol';
 import { firstPrivateTag } from '#protocol/extensions/tagged-fields.ts';
-import { storedMessages } from '#protocol/stored/index.ts';
+import { storedMessages } from '#protocol/stored/testing.ts';
 
 const page = readFileSync(new URL('../docs/reference/protocol-extensions.md', import.meta.url), 'utf8');
 

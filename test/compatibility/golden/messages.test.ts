@@ -12,9 +12,9 @@ import {
   encodeResponse,
   type Message,
 } from '#protocol';
-import { storedMessages } from '#protocol/stored/index.ts';
 import { metadataRecords } from '#protocol/stored/metadata-log.ts';
 import { decodeMetadataRecord, encodeMetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { storedMessages } from '#protocol/stored/testing.ts';
 import { expectedValue, parseJson, withRecordsAsSizes } from './kafka-json.ts';
 
 /** A message that Kafka's classes have written; see GoldenMessages.java. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { allApis } from '#protocol';
 import { array, defineMessage, errorCode, int8, int32, int64, string, struct, uuid } from '#protocol/schema/index.ts';
-import { storedMessages } from '#protocol/stored/index.ts';
+import { storedMessages } from '#protocol/stored/testing.ts';
 import { compare } from './compare.ts';
 import { parseDefinition, shapeOfDefinition } from './kafka.ts';
 import { shapeOfMessage, shapesOfApi } from './ours.ts';

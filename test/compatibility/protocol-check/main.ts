@@ -4,9 +4,9 @@
  * some, and 2 for invalid arguments.
  */
 import { allApis } from '#protocol';
-import { removedApis } from '#protocol/apis/index.ts';
+import { removedApis } from '#protocol/apis/testing.ts';
 import { requestHeader, responseHeader } from '#protocol/frames/headers.ts';
-import { storedMessages } from '#protocol/stored/index.ts';
+import { storedMessages } from '#protocol/stored/testing.ts';
 import { thirdParty } from '../clients/installed.ts';
 import { compare } from './compare.ts';
 import { readDefinitions, readDefinitionsInJars, shapeOfDefinition } from './kafka.ts';

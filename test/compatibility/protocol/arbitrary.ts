@@ -3,7 +3,7 @@ import { allApis, errorNames, includesVersion, type Message } from '#protocol';
 import { requestHeader, responseHeader } from '#protocol/frames/headers.ts';
 import { defaultOf } from '#protocol/schema/defaults.ts';
 import { createDeduplicator } from '#protocol/schema/unique.ts';
-import { storedMessages } from '#protocol/stored/index.ts';
+import { storedMessages } from '#protocol/stored/testing.ts';
 
 type Field = Message['fields'][string];
 

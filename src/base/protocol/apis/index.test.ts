@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { allApis, apiByKey, removedApis } from './index.ts';
+import { allApis, apiByKey } from './index.ts';
+import { removedApis } from './testing.ts';
 
 test('each API key from 0 to 94 belongs to a current or a removed API', () => {
   const keys = [...allApis.keys(), ...removedApis.map(({ key }) => key)].sort((a, b) => a - b);

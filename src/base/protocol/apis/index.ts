@@ -9,14 +9,6 @@ export const allApis: ReadonlyMap<number, Api> = new Map(
     .map((api) => [api.key, api]),
 );
 
-/** Keys and names of APIs that Apache Kafka has removed. Kafka never reuses their keys. */
-export const removedApis: readonly { readonly key: number; readonly name: string }[] = [
-  { key: 4, name: 'LeaderAndIsr' },
-  { key: 5, name: 'StopReplica' },
-  { key: 6, name: 'UpdateMetadata' },
-  { key: 7, name: 'ControlledShutdown' },
-];
-
 /** Returns the API of Apache Kafka or the private API with this key; undefined for an unknown key. */
 export function apiByKey(key: number): Api | undefined {
   return allApis.get(key) ?? privateApis.get(key);

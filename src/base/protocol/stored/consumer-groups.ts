@@ -14,28 +14,6 @@ export const consumerGroupMetadataValue = defineMessage({
 
 export type ConsumerGroupMetadataValueInput = InputOf<typeof consumerGroupMetadataValue>;
 
-/**
- * Key of the record with the partition counts and racks of the topics to which a consumer group subscribes. Only old versions of Kafka
- * write this record.
- */
-export const consumerGroupPartitionMetadataKey = defineKey('ConsumerGroupPartitionMetadataKey', 4, { groupId: string() });
-
-/** Partition counts and racks of the topics to which a consumer group subscribes. Only old versions of Kafka write this record. */
-export const consumerGroupPartitionMetadataValue = defineMessage({
-  name: 'ConsumerGroupPartitionMetadataValue',
-  apiKey: 4,
-  versions: '0',
-  flexible: '0+',
-  fields: {
-    topics: array({
-      topicId: uuid(),
-      topicName: string(),
-      numPartitions: int32(),
-      partitionMetadata: array({ partition: int32(), racks: array(string()) }),
-    }),
-  },
-});
-
 /** Key of the record with the client id, subscription and assignor of a consumer group member. */
 export const consumerGroupMemberMetadataKey = defineKey('ConsumerGroupMemberMetadataKey', 5, { groupId: string(), memberId: string() });
 

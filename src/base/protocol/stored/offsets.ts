@@ -3,15 +3,6 @@ import { defineKey, defineMessage, type InputOf, int32, int64, string, uuid } fr
 /** Key of a committed offset in the oldest format. Its fields are the same as in OffsetCommitKey. */
 export const legacyOffsetCommitKey = defineKey('LegacyOffsetCommitKey', 0, { group: string(), topic: string(), partition: int32() });
 
-/** A committed offset in the oldest format. OffsetCommitValue has replaced it. */
-export const legacyOffsetCommitValue = defineMessage({
-  name: 'LegacyOffsetCommitValue',
-  apiKey: 0,
-  versions: '0',
-  flexible: 'none',
-  fields: { offset: int64(), metadata: string(), commitTimestamp: int64() },
-});
-
 /** Key of the record with the committed offset of a group for one partition. */
 export const offsetCommitKey = defineKey('OffsetCommitKey', 1, { group: string(), topic: string(), partition: int32() });
 

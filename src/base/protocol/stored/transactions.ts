@@ -29,38 +29,3 @@ export const transactionLogValue = defineMessage({
 });
 
 export type TransactionLogValueInput = InputOf<typeof transactionLogValue>;
-
-/** An aborted transaction, as stored in the transaction index (.txnindex) of a log segment. */
-export const abortedTxn = defineMessage({
-  name: 'AbortedTxn',
-  versions: '0',
-  flexible: 'none',
-  fields: {
-    producerId: int64(),
-    firstOffset: int64(),
-    lastOffset: int64(),
-    lastStableOffset: int64(),
-  },
-});
-
-/** Type of a control record. The key of the record contains a version, followed by this type. */
-export const controlRecordTypeSchema = defineMessage({
-  name: 'ControlRecordTypeSchema',
-  versions: '0',
-  flexible: 'none',
-  fields: { type: int16() },
-});
-
-/** Value of a commit or abort marker, the control record that ends a transaction on a partition. */
-export const endTxnMarker = defineMessage({
-  name: 'EndTxnMarker',
-  versions: '0',
-  flexible: 'none',
-  fields: {
-    /**
-     * Epoch of the transaction coordinator. A partition leader rejects a marker if an earlier marker for the same producer had a higher
-     * coordinator epoch.
-     */
-    coordinatorEpoch: int32(),
-  },
-});
