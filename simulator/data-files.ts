@@ -1,4 +1,4 @@
-import type { SimulatedDisk } from '#platform';
+import type { SimulatedDisk } from '#simulated';
 
 export const dataDirectory = '/data';
 export const metadataPartition = '__cluster_metadata-0';

@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { diskPersonalityNames } from '#platform';
+import { diskPersonalityNames } from '#simulated';
 import { findCounterexample } from './command/find-counterexample.ts';
 import { replayCounterexamples } from './command/replay-counterexamples.ts';
 import { runManySeeds } from './command/run-many.ts';

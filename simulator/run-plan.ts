@@ -1,4 +1,4 @@
-import type { DiskPersonalityName } from '#platform';
+import type { DiskPersonalityName } from '#simulated';
 import { SimulatedWorld } from '#simulated';
 import { CarelessRun } from './careless/careless-run.ts';
 import { describePlan } from './plan/describe-plan.ts';

@@ -1,9 +1,9 @@
 import { Broker, type BucketOptions } from '#broker';
 import { createHttpListener, type HttpListener } from '#http';
 import type { MetadataImage } from '#metadata';
-import type { Address, CrashMode, Logger } from '#platform';
+import type { Address, Logger } from '#platform';
 import type { Raft } from '#raft';
-import type { SimulatedWorld } from '#simulated';
+import type { CrashMode, SimulatedWorld } from '#simulated';
 import { copyFiles, dataDirectory, type Files, writeFile } from './data-files.ts';
 import type { BrokerPlan } from './plan/plan.ts';
 import { reportSurvivedViolations, reportUnexpectedErrorCodes } from './survived-violations.ts';

@@ -1,4 +1,4 @@
-import type { SimulatedDisk } from '#platform';
+import type { SimulatedDisk } from '#simulated';
 import { dataDirectory, metadataPartition, readCheckpoint } from './data-files.ts';
 
 /** The size of the base offset and length fields of a batch. The length field counts only the bytes after it. */

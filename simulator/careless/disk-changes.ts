@@ -1,5 +1,5 @@
-import type { SimulatedDisk } from '#platform';
 import { recordBatchHeaderSize } from '#protocol';
+import type { SimulatedDisk } from '#simulated';
 import { dataDirectory, isHint } from '../data-files.ts';
 import { findSyncedLogFiles } from '../synced-log-files.ts';
 import type { Change } from './steps.ts';

@@ -1,6 +1,6 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { DiskPersonalityName } from '#platform';
+import type { DiskPersonalityName } from '#simulated';
 import {
   type Catch,
   type CounterexamplePlan,

@@ -1,4 +1,4 @@
-import type { DiskPersonalityName } from '#platform';
+import type { DiskPersonalityName } from '#simulated';
 import { getOrInsert } from '#util';
 import type { WorkloadKind } from '../plan/plan.ts';
 import { printRunResult, type SerializedRunResult } from './report.ts';

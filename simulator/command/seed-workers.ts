@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
-import type { DiskPersonalityName } from '#platform';
+import type { DiskPersonalityName } from '#simulated';
 import type { WorkloadKind } from '../plan/plan.ts';
 import { runSeed } from '../run-plan.ts';
 import { formatFailure, type SerializedRunResult } from './report.ts';

@@ -1,4 +1,5 @@
-import type { CrashMode, SeededRandom } from '#platform';
+import type { SeededRandom } from '#platform';
+import type { CrashMode } from '#simulated';
 import {
   type BucketFaultKind,
   type Fault,

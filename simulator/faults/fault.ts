@@ -1,4 +1,4 @@
-import type { CrashMode, DiskOperation } from '#platform';
+import type { CrashMode, DiskOperation } from '#simulated';
 
 /** The target of a fault: a host name, or `controller`, or `leader` for the broker that leads most partitions at that time. */
 export type FaultTarget = string;

@@ -1,5 +1,6 @@
-import type { Random, SimulatedDisk } from '#platform';
+import type { Random } from '#platform';
 import { batchesIn } from '#protocol';
+import type { SimulatedDisk } from '#simulated';
 import { dataDirectory, metadataPartition, readCheckpoint, writeCheckpoint, writeFile } from '../data-files.ts';
 
 /** The clean shutdown marker, and the files that only this broker writes. */

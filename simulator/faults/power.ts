@@ -1,4 +1,4 @@
-import type { CrashMode } from '#platform';
+import type { CrashMode } from '#simulated';
 import type { FaultScheduler } from './nemesis.ts';
 
 /** Cuts the power of all brokers at once. Each broker restarts after its own delay. */

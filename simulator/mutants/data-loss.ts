@@ -1,5 +1,5 @@
-import type { SimulatedDisk } from '#platform';
 import { KafkaError } from '#protocol';
+import type { SimulatedDisk } from '#simulated';
 import { LogDirectory, type LogDirectoryOptions, OffsetGapError, PartitionLog } from '#storage';
 import type { SegmentView } from '#storage/segment/segment-view.ts';
 import { Segments } from '#storage/segment/segments.ts';

@@ -1,6 +1,7 @@
 import type { MetadataImage } from '#metadata';
-import { type DiskFile, SimulatedDisk, ThreadPool } from '#platform';
+import { type DiskFile, ThreadPool } from '#platform';
 import { crc32c, RecordBatch } from '#protocol';
+import { SimulatedDisk } from '#simulated';
 import { LogDirectory, PartitionLog } from '#storage';
 import type { Waiter } from '#util';
 import { DiskReport } from '../../src/engine/broker/services/membership/disk-report.ts';

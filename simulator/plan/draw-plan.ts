@@ -1,4 +1,5 @@
-import { type DiskPersonalityName, diskPersonalityNames, SeededRandom } from '#platform';
+import { SeededRandom } from '#platform';
+import { type DiskPersonalityName, diskPersonalityNames } from '#simulated';
 import { drawFaults, faultKinds, type TimedFaultKind } from '../faults/draw-faults.ts';
 import { drawTriggeredFaults } from '../faults/draw-triggered-faults.ts';
 import { damagingFaultKinds, type Fault, type FaultKind, triggeredFaultKinds } from '../faults/fault.ts';

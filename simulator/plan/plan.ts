@@ -1,5 +1,5 @@
 import type { BucketLimits } from '#bucket';
-import type { DiskPersonalityName } from '#platform';
+import type { DiskPersonalityName } from '#simulated';
 import type { Step } from '../careless/steps.ts';
 import type { Fault } from '../faults/fault.ts';
 import type { RedeployStep } from '../redeploy/steps.ts';

@@ -1,4 +1,4 @@
-import type { SeededRandom } from '#platform/simulated/random.ts';
+import type { SeededRandom } from '#platform/seeded-random.ts';
 
 /** Delay, packet loss and resets in one direction between two hosts. */
 export interface LinkConditions {

@@ -3,7 +3,7 @@ import { type HostLookup, HostLookups } from '#platform/host-lookups.ts';
 import { isIpAddress } from '#platform/ip-address.ts';
 import type { Address, Connection, Listener, Network } from '#platform/network.ts';
 import { NetworkError } from '#platform/network-errors.ts';
-import type { SeededRandom } from '#platform/simulated/random.ts';
+import type { SeededRandom } from '#platform/seeded-random.ts';
 import { type ConnectionOwner, SimulatedConnection } from './connection.ts';
 import { SimulatedDns } from './dns.ts';
 import type { EventScheduler } from './event-scheduler.ts';

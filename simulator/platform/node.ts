@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import type { Logger } from '#platform/log.ts';
 import type { Platform } from '#platform/platform.ts';
-import { SimulatedDisk } from '#platform/simulated/disk.ts';
-import type { CrashMode } from '#platform/simulated/disk-image.ts';
-import type { DiskPersonalityName } from '#platform/simulated/disk-personality.ts';
-import type { SeededRandom } from '#platform/simulated/random.ts';
-import type { SimulatedDiskOptions } from '#platform/simulated/shared-disk-state.ts';
+import type { SeededRandom } from '#platform/seeded-random.ts';
 import { HostClock, SimulatedClock } from './clock.ts';
 import type { ConnectionOwner, SimulatedConnection } from './connection.ts';
+import { SimulatedDisk } from './disk.ts';
+import type { CrashMode } from './disk-image.ts';
+import type { DiskPersonalityName } from './disk-personality.ts';
 import type { EventScheduler } from './event-scheduler.ts';
 import type { EventOwner, SimulatedEvent } from './events.ts';
 import type { SimulatedNetwork } from './network.ts';
+import type { SimulatedDiskOptions } from './shared-disk-state.ts';
 
 /** Dependencies that all nodes of a simulation share. */
 export interface NodeContext {

@@ -1,6 +1,6 @@
 import type { Clock } from '#platform/clock.ts';
 import { type ObjectStore, ObjectStoreError, type StoredObject } from '#platform/object-store.ts';
-import type { SeededRandom } from '#platform/simulated/random.ts';
+import type { SeededRandom } from '#platform/seeded-random.ts';
 import { MemoryObjectStore } from './object-store.ts';
 import type { SimulatedWorld } from './world.ts';
 

@@ -1,4 +1,4 @@
-import type { SeededRandom } from '#platform/simulated/random.ts';
+import type { SeededRandom } from '#platform/seeded-random.ts';
 import type { EventScheduler } from './event-scheduler.ts';
 import type { EventOwner, SimulatedEvent } from './events.ts';
 import type { Link } from './link.ts';

@@ -1,6 +1,6 @@
 import { type Logger, silentLogger } from '#platform/log.ts';
 import type { Platform } from '#platform/platform.ts';
-import { SeededRandom } from '#platform/simulated/random.ts';
+import { SeededRandom } from '#platform/seeded-random.ts';
 import { EventScheduler, type RunOptions, type RunOutcome } from './event-scheduler.ts';
 import type { SimulatedEvent } from './events.ts';
 import { SimulatedNetwork } from './network.ts';

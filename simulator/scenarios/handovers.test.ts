@@ -1,9 +1,9 @@
 import { expect, onTestFinished, vi } from 'vitest';
-import type { SimulatedDisk } from '#platform';
 import { buildRecordBatch, type ErrorName, KafkaError } from '#protocol';
 import { electLeaders } from '#protocol/apis/elect-leaders.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { produce } from '#protocol/apis/produce.ts';
+import type { SimulatedDisk } from '#simulated';
 import { ControllerChannel } from '../../src/engine/broker/requests/controller-channel.ts';
 import { SimulatedClient } from '../clients/simulated-client.ts';
 import { brokerPort } from '../simulated-cluster.ts';

@@ -1,6 +1,5 @@
 import type { BucketOptions } from '#broker';
 import { configResourceCodes, isInternalTopic } from '#metadata';
-import type { CrashMode, DiskPersonalityName } from '#platform';
 import { buildRecordBatch, type ErrorName, zeroUuid } from '#protocol';
 import { alterPartitionReassignments } from '#protocol/apis/alter-partition-reassignments.ts';
 import { deleteTopics } from '#protocol/apis/delete-topics.ts';
@@ -10,6 +9,7 @@ import { metadata } from '#protocol/apis/metadata.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import { unregisterBroker } from '#protocol/apis/unregister-broker.ts';
 import type { Partition } from '#replication';
+import type { CrashMode, DiskPersonalityName } from '#simulated';
 import { MemoryObjectStore, SimulatedWorld } from '#simulated';
 import { RecordHistory } from '../checkers/record-history.ts';
 import { compareReplicas, findUnconvergedPartition } from '../checkers/replica-sets.ts';

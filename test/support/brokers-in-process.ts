@@ -1,14 +1,15 @@
 import { Broker, type BucketOptions } from '#broker';
 import { createHttpListener } from '#http';
 import type { ClusterControls } from '#http/cluster-controls.ts';
-import { memoryDisk, nodePlatform } from '#platform';
+import { nodePlatform } from '#platform';
+import { SimulatedDisk } from '#simulated';
 import { freePorts } from './ports.ts';
 
 /** Runs a cluster of brokers in the test process, on real ports, with their data in memory. */
 export class BrokersInProcess {
   readonly brokers: readonly Broker[];
   /** The simulated disk of each broker, on which a test can inject faults. */
-  readonly disks: readonly ReturnType<typeof memoryDisk>[];
+  readonly disks: readonly SimulatedDisk[];
 
   private constructor(brokers: readonly Broker[], disks: BrokersInProcess['disks']) {
     this.brokers = brokers;
@@ -36,7 +37,7 @@ export class BrokersInProcess {
     controls?: ClusterControls,
   ): Promise<BrokersInProcess> {
     const ports = await freePorts(count);
-    const disks = ports.map(() => memoryDisk());
+    const disks = ports.map(() => new SimulatedDisk({ personality: 'linux', crashable: false, nowMs: Date.now }));
     const brokers = await Promise.all(
       ports.slice(0, some).map((port, index) => {
         const platform = { ...nodePlatform(), disk: disks[index]! };

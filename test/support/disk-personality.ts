@@ -1,6 +1,5 @@
 /** A setup file of Vitest: gives all simulated disks of a project the personality in its variable DISK_PERSONALITY. */
-import { diskPersonalityNames } from '#platform';
-import { SharedDiskState } from '../../src/base/platform/simulated/shared-disk-state.ts';
+import { diskPersonalityNames, SharedDiskState } from '#simulated';
 
 const personality = diskPersonalityNames.find((name) => name === process.env['DISK_PERSONALITY']);
 if (personality === undefined) throw new Error(`Set DISK_PERSONALITY to one of ${diskPersonalityNames.join(', ')}`);

@@ -7,6 +7,18 @@ export function createDiskError(code: string, path: string, operation: string, c
   return new DiskError(code, path, `cannot ${operation} ${path}: ${reason}`, cause === undefined ? undefined : { cause });
 }
 
+/**
+ * Creates the error for a missing file, without a stack trace. Each broker start looks for many optional files, and capturing stack traces
+ * is slow.
+ */
+export function createMissingFileError(path: string): DiskError {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  const error = createDiskError('ENOENT', path, 'open');
+  Error.stackTraceLimit = stackTraceLimit;
+  return error;
+}
+
 const reasonByErrorCode = new Map([
   ['EACCES', 'permission denied'],
   ['EBADF', 'the file is open read-only'],

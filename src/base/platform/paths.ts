@@ -19,6 +19,16 @@ export function nameOf(path: string): string {
   return path.slice(lastSeparatorOf(path) + 1);
 }
 
+/** Splits a path of an in-memory disk into names, and resolves '.' and '..'. Relative paths start at the root. */
+export function componentsOf(path: string): string[] {
+  const names: string[] = [];
+  for (const name of path.split('/')) {
+    if (name === '..') names.pop();
+    else if (name !== '' && name !== '.') names.push(name);
+  }
+  return names;
+}
+
 function lastSeparatorOf(path: string): number {
   return Math.max(path.lastIndexOf('/'), path.lastIndexOf(sep));
 }

@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest';
-import { SimulatedWorld } from '#simulated';
-import { type Disk, DiskError, type DiskPersonalityName, nameRulesOf, SeededRandom, SimulatedDisk } from './index.ts';
-import { SimulatedFileSystem } from './simulated/file-system.ts';
-import { SharedDiskState } from './simulated/shared-disk-state.ts';
+import { type DiskPersonalityName, SharedDiskState, SimulatedDisk, SimulatedFileSystem, SimulatedWorld } from '#simulated';
+import { type Disk, DiskError, nameRulesOf, SeededRandom } from './index.ts';
 
 const text = (value: string): Buffer => Buffer.from(value);
 const failsWith = (code: string) => expect.objectContaining({ code });

@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
-import { type CrashMode, type Disk, SeededRandom } from '#platform';
+import { type Disk, SeededRandom } from '#platform';
+import type { CrashMode } from '#simulated';
 import { SimulatedWorld, simulatedPlatform } from '#simulated';
 import { buildRaftBatch, encodeControlRecord } from './control-records.ts';
 import { metadataTopicName } from './metadata-log.ts';

@@ -1,7 +1,8 @@
 /** Test helpers for storage: a simulated disk that can crash, a manual clock, and functions to create and read logs. */
 import assert from 'node:assert/strict';
-import { type Clock, type Logger, Scheduler, SeededRandom, SimulatedDisk, silentLogger, type Timer } from '#platform';
+import { type Clock, type Logger, Scheduler, SeededRandom, silentLogger, type Timer } from '#platform';
 import { batchesIn, buildRecordBatch, type RecordBatchInput } from '#protocol';
+import { SimulatedDisk } from '#simulated';
 import { defaultLogConfig, type LogConfig } from './format/log-config.ts';
 import { type FileBatches, type Log, LogDirectory, type LogDirectoryOptions, type PartitionLog } from './index.ts';
 

@@ -1,5 +1,6 @@
-import { SeededRandom, type SimulatedDisk, silentLogger } from '#platform';
+import { SeededRandom, silentLogger } from '#platform';
 import { batchesIn, type RecordBatch } from '#protocol';
+import type { SimulatedDisk } from '#simulated';
 import { defaultLogConfig, type LogConfig, LogDirectory, type PartitionLog } from '#storage';
 import { ProducerStates } from '#storage/producers/producer-state.ts';
 import { batchOf, ManualClock, readBatches, segmentOffsetsOf } from '#storage/testing.ts';

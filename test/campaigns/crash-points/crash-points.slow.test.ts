@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { SimulatedDisk } from '#platform';
+import type { SimulatedDisk } from '#simulated';
 import { crashStates, DiskState } from './crash-states.ts';
 import { checkCrashPoints } from './run.ts';
 import { DiskContent } from './trace.ts';

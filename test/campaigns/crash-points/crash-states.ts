@@ -1,4 +1,4 @@
-import { SimulatedDisk } from '#platform';
+import { SimulatedDisk } from '#simulated';
 import { type DiskChange, DiskContent, type TraceEntry } from './trace.ts';
 
 const sectorBytes = 512;

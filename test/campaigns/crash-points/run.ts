@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { SimulatedDisk } from '#platform';
+import type { SimulatedDisk } from '#simulated';
 import { checkDisk } from './check.ts';
 import { type CrashState, crashStates, createDiskWith, DiskState, type PendingChange } from './crash-states.ts';
 import type { ExpectedState } from './expectations.ts';

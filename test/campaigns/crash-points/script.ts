@@ -1,5 +1,6 @@
-import { type Platform, SeededRandom, type SimulatedDisk } from '#platform';
+import { type Platform, SeededRandom } from '#platform';
 import { batchesIn, buildEndTransactionMarker, KafkaError } from '#protocol';
+import type { SimulatedDisk } from '#simulated';
 import { type SimulatedNode, SimulatedWorld } from '#simulated';
 import { LogDirectory, type PartitionLog } from '#storage';
 import { batchOf, segmentOffsetsOf } from '#storage/testing.ts';

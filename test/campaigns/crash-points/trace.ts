@@ -1,4 +1,4 @@
-import type { SimulatedDisk } from '#platform';
+import type { SimulatedDisk } from '#simulated';
 
 /** A callback for each operation of a simulated disk. The operations contain the disk's internal objects for files and directories. */
 type DiskObserver = Parameters<SimulatedDisk['observe']>[0];

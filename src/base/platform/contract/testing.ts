@@ -1,18 +1,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { DiskPersonalityName } from '#simulated';
 import { SimulatedWorld } from '#simulated';
-import {
-  ClusterClock,
-  type DiskPersonalityName,
-  EmbeddedProcess,
-  LocalNetwork,
-  memoryDisk,
-  NodeDisk,
-  nodePlatform,
-  type Platform,
-  sleep,
-} from '../index.ts';
+import { ClusterClock, EmbeddedProcess, LocalNetwork, memoryDisk, NodeDisk, nodePlatform, type Platform, sleep } from '../index.ts';
 import { OpenFiles } from '../node/open-files.ts';
 
 /** A platform implementation, such as Node or the simulator. The tests in this folder run on every implementation. */

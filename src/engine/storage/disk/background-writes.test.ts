@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { SeededRandom, SimulatedDisk } from '#platform';
+import { SeededRandom } from '#platform';
+import { SimulatedDisk } from '#simulated';
 import { ManualClock, waitForDisk } from '../testing.ts';
 import { BackgroundWrites, maxWriteDelayMs } from './background-writes.ts';
 import { BlockMemory } from './block-memory.ts';

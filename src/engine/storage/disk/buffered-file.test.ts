@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { type PlatformFile, SeededRandom, SimulatedDisk } from '#platform';
+import { type PlatformFile, SeededRandom } from '#platform';
+import { SimulatedDisk } from '#simulated';
 import { ManualClock, waitForDisk } from '../testing.ts';
 import { BackgroundWrites } from './background-writes.ts';
 import { BlockMemory } from './block-memory.ts';

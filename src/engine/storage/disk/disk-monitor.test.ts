@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { SimulatedDisk, silentLogger, sleep } from '#platform';
+import { silentLogger, sleep } from '#platform';
+import { SimulatedDisk } from '#simulated';
 import { defaultLogConfig } from '../format/log-config.ts';
 import { NoSpaceError } from '../index.ts';
 import { batchOf, contentOf, createLog, openDirectory, startWorld, topicId, type World, waitForDisk } from '../testing.ts';

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type CrashMode, type PlatformFile, type SeededRandom, SimulatedDisk } from '#platform';
+import type { PlatformFile, SeededRandom } from '#platform';
+import { type CrashMode, SimulatedDisk } from '#simulated';
 import { defaultLogConfig, type LogDirectory, type PartitionLog } from '../index.ts';
 import { batchOf, contentOf, openDirectory, startWorld, topicId, type World, waitForDisk } from '../testing.ts';
 

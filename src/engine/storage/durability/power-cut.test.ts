@@ -1,8 +1,9 @@
 /** Regression tests for failures that `npm run campaign crash-points` has found, in their shortest form. */
 
 import { expect, test } from 'vitest';
-import { SeededRandom, SimulatedDisk } from '#platform';
+import { SeededRandom } from '#platform';
 import { buildEndTransactionMarker, buildRecordBatch } from '#protocol';
+import { SimulatedDisk } from '#simulated';
 import type { LogConfig, PartitionLog } from '../index.ts';
 import { batchOf, contentOf, createLog, openDirectory, segmentOffsetsOf, startWorld, sweepDiskSteps, type World } from '../testing.ts';
 

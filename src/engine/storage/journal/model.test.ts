@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { type CrashMode, SeededRandom } from '#platform';
+import { SeededRandom } from '#platform';
+import type { CrashMode } from '#simulated';
 import { defaultLogConfig } from '../format/log-config.ts';
 import type { LogDirectory, LogDirectoryOptions, PartitionLog } from '../index.ts';
 import { batchOf, contentOf, openDirectory, startWorld, topicId, type World } from '../testing.ts';

@@ -1,8 +1,9 @@
 /** Regression tests for known bugs of Kafka that lost or duplicated records. Each test name contains the name or number of the issue. */
 
 import { describe, expect, test } from 'vitest';
-import { type CrashMode, silentLogger } from '#platform';
+import { silentLogger } from '#platform';
 import { buildEndTransactionMarker } from '#protocol';
+import type { CrashMode } from '#simulated';
 import { maxWriteDelayMs } from '../disk/background-writes.ts';
 import { decodeProducerSnapshot } from '../format/producer-snapshot.ts';
 import type { LogDirectory, PartitionLog } from '../index.ts';

@@ -1,7 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type CrashMode, SeededRandom, SimulatedDisk } from '#platform';
+import { SeededRandom } from '#platform';
 import { buildEmptyBatch, buildEndTransactionMarker } from '#protocol';
+import { type CrashMode, SimulatedDisk } from '#simulated';
 import { defaultLogConfig, type LogDirectory, LogStartWithinBatchError, type PartitionLog } from '../index.ts';
 import {
   batchOf,

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { memoryDisk, SimulatedDisk } from '#platform';
+import { memoryDisk } from '#platform';
+import { SimulatedDisk } from '#simulated';
 import { copyDirectory } from './snapshot.ts';
 
 test('a snapshot with both topics "orders" and "Orders" can be copied only to a case-sensitive disk', () => {

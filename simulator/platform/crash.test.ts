@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { SeededRandom } from '#platform/seeded-random.ts';
 import { SimulatedDisk } from './disk.ts';
 import type { CrashMode } from './disk-image.ts';
-import { SeededRandom } from './random.ts';
 
 const crashModes: CrashMode[] = ['strict', 'ordered', 'hostile'];
 const text = (value: string): Buffer => Buffer.from(value);

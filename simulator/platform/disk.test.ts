@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { memoryDisk, SimulatedDisk } from './disk.ts';
-import { SeededRandom } from './random.ts';
-import { SparseBytes } from './sparse-bytes.ts';
+import { SeededRandom } from '#platform/seeded-random.ts';
+import { SimulatedDisk } from './disk.ts';
+import { FileContent } from './file-content.ts';
 
 test('a write to a full disk writes only the bytes that fit and fails with ENOSPC, and deleting a file frees space', () => {
   const disk = new SimulatedDisk({ capacityBytes: 10 });
@@ -164,15 +164,15 @@ test('evictPages removes synced pages from the page cache, until they are read a
   expect(file.isInPageCache?.(0, 8192)).toBe(true);
 });
 
-test('a disk from memoryDisk() syncs immediately, and its crash() throws an error', async () => {
-  const disk = memoryDisk();
+test('a disk with crashable: false syncs immediately, and its crash() throws an error', async () => {
+  const disk = new SimulatedDisk({ crashable: false });
   const file = disk.open('file', 'create');
   file.write([Buffer.from('x')], 0);
   await file.sync();
   expect(() => disk.crash('strict')).toThrow('cannot crash');
 });
 
-test('SparseBytes behaves like a byte array after random writes, truncations and extensions', async () => {
+test('FileContent behaves like a byte array after random writes, truncations and extensions', async () => {
   const operation = fc.oneof(
     fc.record({ write: fc.integer({ min: 1, max: 70_000 }), at: fc.nat(140_000) }),
     fc.record({ resize: fc.nat(150_000) }),
@@ -180,7 +180,7 @@ test('SparseBytes behaves like a byte array after random writes, truncations and
   );
   await fc.assert(
     fc.property(fc.array(operation, { maxLength: 15 }), (operations) => {
-      const bytes = new SparseBytes();
+      const bytes = new FileContent();
       let model = Buffer.alloc(0);
       for (const [index, step] of operations.entries()) {
         if ('write' in step) {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { Random } from '../random.ts';
-import { createUuid } from '../uuid.ts';
+import type { Random } from './random.ts';
+import { createUuid } from './uuid.ts';
 
 /**
  * Reproducible random numbers from the generator xoshiro128++ (Blackman and Vigna). The initial state is a hash of the seed and the names

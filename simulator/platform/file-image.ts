@@ -1,5 +1,6 @@
-import type { SeededRandom } from './random.ts';
-import { type ByteRange, SparseBytes } from './sparse-bytes.ts';
+import type { ByteRange } from '#platform/embedded/sparse-bytes.ts';
+import type { SeededRandom } from '#platform/seeded-random.ts';
+import { FileContent } from './file-content.ts';
 
 /** Sector size in bytes. Disks usually write a sector atomically. */
 const sectorSize = 512;
@@ -33,7 +34,7 @@ export interface CrashPlan {
  */
 export class FileImage {
   readonly kind = 'file';
-  content = new SparseBytes();
+  content = new FileContent();
   modifiedMs: number;
   /** Number of directory entries that refer to the file. The file uses disk space until this number is 0. */
   links = 0;

@@ -1,9 +1,10 @@
-import { retryWhileBusy } from '../busy-files.ts';
-import { createDiskError } from '../create-disk-error.ts';
-import { DiskError, type DiskLock, type OpenMode, type PlatformFile } from '../disk.ts';
-import type { FileSystem } from '../file-system.ts';
+import { retryWhileBusy } from '#platform/busy-files.ts';
+import { createDiskError, createMissingFileError } from '#platform/create-disk-error.ts';
+import { DiskError, type DiskLock, type OpenMode, type PlatformFile } from '#platform/disk.ts';
+import type { FileSystem } from '#platform/file-system.ts';
+import { componentsOf } from '#platform/paths.ts';
 import { SimulatedDiskFile } from './disk-file.ts';
-import { componentsOf, DirectoryImage, type Node } from './disk-image.ts';
+import { DirectoryImage, type Node } from './disk-image.ts';
 import { FileImage } from './file-image.ts';
 import type { SharedDiskState } from './shared-disk-state.ts';
 
@@ -228,16 +229,4 @@ export class SimulatedFileSystem implements FileSystem {
   #assertAlive(): void {
     if (!this.#alive) throw new Error('the simulated process that used this disk has ended');
   }
-}
-
-/**
- * Creates the error for a missing file, without a stack trace. Each broker start looks for many optional files, and capturing stack traces
- * is slow.
- */
-function createMissingFileError(path: string): DiskError {
-  const { stackTraceLimit } = Error;
-  Error.stackTraceLimit = 0;
-  const error = createDiskError('ENOENT', path, 'open');
-  Error.stackTraceLimit = stackTraceLimit;
-  return error;
 }

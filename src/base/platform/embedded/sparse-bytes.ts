@@ -34,16 +34,8 @@ export class SparseBytes {
   read(position: number, length: number): Buffer {
     const end = Math.min(position + length, this.#size);
     const bytes = Buffer.alloc(Math.max(0, end - position));
-    for (const piece of this.#allocatedRanges(position, end)) bytes.set(piece.bytes, piece.position - position);
+    for (const piece of this.allocatedRanges(position, end)) bytes.set(piece.bytes, piece.position - position);
     return bytes;
-  }
-
-  /** Copies the allocated ranges between two positions. */
-  extract(position: number, end: number): ByteRange[] {
-    return [...this.#allocatedRanges(position, Math.min(end, this.#size))].map((piece) => ({
-      position: piece.position,
-      bytes: Buffer.from(piece.bytes),
-    }));
   }
 
   /** Truncates the content or extends it with zeros. */
@@ -57,25 +49,8 @@ export class SparseBytes {
     this.#size = size;
   }
 
-  /** Overwrites the range between two positions with zeros. */
-  clear(position: number, end: number): void {
-    for (const piece of this.#allocatedRanges(position, Math.min(end, this.#size))) piece.bytes.fill(0);
-  }
-
-  /** Returns the length of the common prefix of this content and `other`, in bytes. */
-  commonPrefix(other: SparseBytes): number {
-    const [one, two] = [this.read(0, this.#size), other.read(0, other.#size)];
-    const different = one.findIndex((byte, at) => byte !== two[at]);
-    return different < 0 ? one.length : different;
-  }
-
-  flipBit(position: number, bit: number): void {
-    const block = this.#allocateBlock(Math.floor(position / blockSize), (position % blockSize) + 1);
-    block[position % blockSize]! ^= 1 << bit;
-  }
-
   /** Yields the allocated ranges between two positions as views, without copying them. */
-  *#allocatedRanges(position: number, end: number): Generator<ByteRange> {
+  protected *allocatedRanges(position: number, end: number): Generator<ByteRange> {
     for (let at = position; at < end;) {
       const offset = at % blockSize;
       const count = Math.min(end - at, blockSize - offset);

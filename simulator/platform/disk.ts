@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
-import { PendingChanges } from '../busy-files.ts';
-import type { DiskLock } from '../disk.ts';
-import { wallClockMs } from '../node/optimizations/real-timers.ts';
-import { RetryingDisk } from '../retrying-disk.ts';
+import { PendingChanges } from '#platform/busy-files.ts';
+import type { DiskLock } from '#platform/disk.ts';
+import { RetryingDisk } from '#platform/retrying-disk.ts';
 import type { DiskOperation, FaultScope } from './disk-faults.ts';
 import type { CrashMode, DirectoryImage, DiskImageEvent } from './disk-image.ts';
 import type { FileImage } from './file-image.ts';
@@ -78,7 +77,7 @@ export class SimulatedDisk extends RetryingDisk {
     this.#state.faults.add('sync', { kind: 'lost' }, scope);
   }
 
-  /** Adds `delayMs` to the next sync or asynchronous read. Has no effect on a {@link memoryDisk}. */
+  /** Adds `delayMs` to the next sync or asynchronous read. Has no effect without the option `schedule`. */
   stallNext(operation: 'sync' | 'read', delayMs: number, scope?: FaultScope): void {
     this.#state.faults.add(operation, { kind: 'stall', delayMs }, scope);
   }
@@ -140,9 +139,4 @@ export class SimulatedDisk extends RetryingDisk {
     this.#state.image.onEvent = observer;
     return this.#state.image.root;
   }
-}
-
-/** Creates an in-memory disk for tests and embedded clusters. It has no delays and cannot simulate crashes. */
-export function memoryDisk(options: { capacityBytes?: number } = {}): SimulatedDisk {
-  return new SimulatedDisk({ ...options, personality: 'linux', crashable: false, nowMs: wallClockMs });
 }

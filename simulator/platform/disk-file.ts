@@ -1,5 +1,5 @@
-import { createDiskError } from '../create-disk-error.ts';
-import { DiskError, type PlatformFile } from '../disk.ts';
+import { createDiskError } from '#platform/create-disk-error.ts';
+import { DiskError, type PlatformFile } from '#platform/disk.ts';
 import type { FileImage } from './file-image.ts';
 import type { SharedDiskState } from './shared-disk-state.ts';
 
@@ -109,7 +109,7 @@ export class SimulatedDiskFile implements PlatformFile {
     });
   }
 
-  /** Whether the file can be sent with `sendfile`. False on a memory disk, which has no simulated kernel. */
+  /** Whether the file can be sent with `sendfile`. False on a disk that cannot crash, which has no simulated kernel. */
   get isSendable(): boolean {
     return this.#state.image.crashable;
   }

@@ -1,5 +1,5 @@
-import { createDiskError } from '../create-disk-error.ts';
-import type { SeededRandom } from './random.ts';
+import { createDiskError } from '#platform/create-disk-error.ts';
+import type { SeededRandom } from '#platform/seeded-random.ts';
 
 /**
  * A simulated virus scanner. It opens files at random, so that operations on these files fail for a while. The length of a scan is measured

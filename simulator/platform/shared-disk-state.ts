@@ -1,8 +1,8 @@
-import { createDiskError } from '../create-disk-error.ts';
+import { createDiskError } from '#platform/create-disk-error.ts';
+import { SeededRandom } from '#platform/seeded-random.ts';
 import { DiskFaults, type DiskOperation } from './disk-faults.ts';
 import { DiskImage } from './disk-image.ts';
 import { type DiskPersonality, type DiskPersonalityName, diskPersonalities } from './disk-personality.ts';
-import { SeededRandom } from './random.ts';
 import { VirusScanner } from './virus-scanner.ts';
 
 /** Maximum delay of a slow disk. Drivers of real disks report a timeout after about this time. */

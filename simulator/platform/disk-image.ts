@@ -1,6 +1,7 @@
-import { createDiskError } from '../create-disk-error.ts';
+import { createDiskError } from '#platform/create-disk-error.ts';
+import { componentsOf } from '#platform/paths.ts';
+import type { SeededRandom } from '#platform/seeded-random.ts';
 import type { CrashPlan, FileImage } from './file-image.ts';
-import type { SeededRandom } from './random.ts';
 
 /**
  * Crash mode: determines how much of the unsynced data survives a power failure.
@@ -239,14 +240,4 @@ function createCrashPlan(mode: CrashMode, random: SeededRandom, oldest: number, 
       return draw < lost ? 'lost' : draw < lost + kept ? 'kept' : 'sectors';
     },
   };
-}
-
-/** Splits a path into names, and resolves '.' and '..'. Relative paths start at the root. */
-export function componentsOf(path: string): string[] {
-  const names: string[] = [];
-  for (const name of path.split('/')) {
-    if (name === '..') names.pop();
-    else if (name !== '' && name !== '.') names.push(name);
-  }
-  return names;
 }
