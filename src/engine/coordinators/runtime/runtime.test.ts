@@ -457,7 +457,7 @@ test('a coordinator loads its log again after an invariant violation, and the br
   expect([failed.error, waiting.error]).toEqual(['UNKNOWN_SERVER_ERROR', 'NOT_COORDINATOR']);
 
   await pass(1000);
-  runtime.notify(0, fail);
+  runtime.notifyAll(fail);
   await pass(1010);
   expect(await runtime.request(0, (core) => core.get('a'))).toBe('1');
   expect(broken).toEqual([]);

@@ -98,11 +98,6 @@ export class CoordinatorRuntime<Core extends CoordinatorCore<CoordinatorRecord, 
     for (const shard of [...this.#shards.values()]) shard.notify(decide);
   }
 
-  /** Notifies the coordinator of one partition of an event. Does nothing if the coordinator is not loaded. */
-  notify(partition: number, decide: Decide<Core, void, CoordinatorRecord, Effect>): void {
-    this.#shards.get(partition)?.notify(decide);
-  }
-
   /**
    * Appends a transaction marker to a partition, and applies it to the coordinator's state. Resolves when the marker is committed.
    * @throws KafkaError NOT_LEADER_OR_FOLLOWER, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE

@@ -43,13 +43,17 @@ test('changing many entries of a persistent map at once has the same result as c
 
       const expected = list.slice(cut).reduce(change, before);
       expect([after.size, after.keys(), after.values()]).toEqual([expected.size, expected.keys(), expected.values()]);
-      expect(PersistentMap.of(before.keys().map((key) => [key, before.get(key)!])).keys()).toEqual(keysBefore);
+      expect(
+        PersistentMap.empty()
+          .with(before.keys().map((key) => [key, before.get(key)!]))
+          .keys(),
+      ).toEqual(keysBefore);
     }),
   );
 });
 
 test('a persistent map sorts numeric keys by value, not as text', () => {
-  const map = PersistentMap.of<number, string>([10, 9, 100, 1].map((key) => [key, String(key)]));
+  const map = PersistentMap.empty<number, string>().with([10, 9, 100, 1].map((key) => [key, String(key)]));
 
   expect(map.keys()).toEqual([1, 9, 10, 100]);
   expect(map.values()).toEqual(['1', '9', '10', '100']);
@@ -66,7 +70,7 @@ test('a persistent map with 5,000 entries finds every key', () => {
 
 test('a persistent map finds a long key without reading all its characters each time', () => {
   const key = 'x'.repeat(20_000_000);
-  const map = PersistentMap.of([[key, 1]]);
+  const map = PersistentMap.empty<typeof key, number>().with([[key, 1]]);
   let found = 0;
 
   // Reading all characters would take at least a quarter of an hour.

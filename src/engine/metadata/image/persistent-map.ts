@@ -40,10 +40,6 @@ export class PersistentMap<K extends string | number, V> {
     );
   }
 
-  static of<K extends string | number, V>(entries: Iterable<readonly [K, V]>): PersistentMap<K, V> {
-    return PersistentMap.empty<K, V>().with(entries);
-  }
-
   get(key: K): V | undefined {
     return this.#buckets[this.#bucketOf(key)]!.get(key);
   }

@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import { KafkaError, RecordBatch, recordBatchHeaderSize } from '#protocol';
 import { batchSizeAt, describeInvalidBatch, describeInvalidHeader } from '../format/batch-scan.ts';
 import { LogStartWithinBatchError, OffsetGapError } from '../format/errors.ts';
@@ -51,15 +50,6 @@ export function splitFetchedBatches(
     at += size;
   }
   return batches;
-}
-
-/** Asserts that batches with assigned offsets start at the log end offset and have no offset gaps. */
-export function assertContiguousOffsets(batches: readonly RecordBatch[], logEndOffset: bigint): void {
-  let expected = logEndOffset;
-  for (const { baseOffset, lastOffset } of batches) {
-    assert.equal(baseOffset, expected, `the batch has base offset ${baseOffset}, expected ${expected}`);
-    expected = lastOffset + 1n;
-  }
 }
 
 /** Checks the size of a batch against max.message.bytes. @throws KafkaError MESSAGE_TOO_LARGE */

@@ -174,8 +174,6 @@ export interface AppendOptions {
    * have a higher producer epoch than the records of its transaction.
    */
   transactionVersion?: number;
-  /** True if the batches already have their final offsets. In this case, the first batch must start at the log end offset. */
-  hasAssignedOffsets?: boolean;
 }
 
 export interface AppendInfo {

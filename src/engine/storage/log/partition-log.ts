@@ -20,7 +20,7 @@ import { describeOffsets } from '../segment/damaged-ranges.ts';
 import { maxRelativeOffset, type Segment } from '../segment/segment.ts';
 import type { SegmentView } from '../segment/segment-view.ts';
 import { closedLogError, Segments } from '../segment/segments.ts';
-import { assertContiguousOffsets, checkBatchSize, splitBatches, splitFetchedBatches } from './append-checks.ts';
+import { checkBatchSize, splitBatches, splitFetchedBatches } from './append-checks.ts';
 import type { AppendInfo, AppendOptions, ReplicaLog, UploadedOffsets } from './log.ts';
 import { LogCompaction, type SavedCompaction } from './log-compaction.ts';
 import type { LogHost } from './log-host.ts';
@@ -272,7 +272,7 @@ export class PartitionLog implements ReplicaLog {
   }
 
   append(input: Buffer | RecordBatch, options: AppendOptions): AppendInfo {
-    const { origin, leaderEpoch, transactionVersion, hasAssignedOffsets } = options;
+    const { origin, leaderEpoch, transactionVersion } = options;
     const { producers, epochs, tail } = this.#usableParts();
     const { config, logEndOffset: firstOffset } = this;
     const records = input instanceof RecordBatch ? input.buffer : input;
@@ -284,7 +284,6 @@ export class PartitionLog implements ReplicaLog {
       return this.#duplicateInfo(duplicate);
     }
     for (const batch of received) if (batch.producerId >= 0n) producers.check(batch, origin, transactionVersion);
-    if (hasAssignedOffsets) assertContiguousOffsets(received, firstOffset);
     if (origin === 'client' || origin === 'restore') this.#admit(records.length);
     if (origin === 'coordinator') for (const { sizeInBytes } of received) checkBatchSize(sizeInBytes, config);
     if (records.length > config.segmentBytes) {

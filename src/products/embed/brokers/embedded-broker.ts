@@ -89,10 +89,6 @@ export class EmbeddedBroker {
     return this.#isolation === 'none' ? 'running' : 'isolated';
   }
 
-  get isUp(): boolean {
-    return this.#state === 'running';
-  }
-
   /** True if clients get responses from the broker. */
   get isReachable(): boolean {
     return this.#state === 'running' && !this.#isPaused && this.#isolation !== 'everyone';
