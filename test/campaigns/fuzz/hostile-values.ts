@@ -13,7 +13,6 @@ const integers: Readonly<Record<string, { bits: bigint; signed: boolean }>> = {
   int32: { bits: 32n, signed: true },
   int64: { bits: 64n, signed: true },
   uint16: { bits: 16n, signed: false },
-  uint32: { bits: 32n, signed: false },
 };
 /**
  * Topic names have at most 249 characters, and other strings 32,767 bytes. V8 hashes strings of more than 16,383 characters by their length

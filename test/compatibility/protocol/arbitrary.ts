@@ -54,8 +54,6 @@ function presentValues(field: Field, version: number, strings: fc.Arbitrary<stri
       return fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
     case 'uint16':
       return fc.integer({ min: 0, max: 0xffff });
-    case 'uint32':
-      return fc.integer({ min: 0, max: 0xffff_ffff });
     case 'float64':
       return fc.double();
     case 'bool':

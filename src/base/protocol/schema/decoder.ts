@@ -95,8 +95,6 @@ function createFieldDecoder(field: Field, context: FieldContext): DecodeFunction
       return (reader) => reader.int64();
     case 'uint16':
       return (reader) => reader.uint16();
-    case 'uint32':
-      return (reader) => reader.uint32();
     case 'float64':
       return (reader) => reader.float64();
     case 'bool':
@@ -158,7 +156,6 @@ function minEncodedBytes(field: Field, context: { readonly version: number; read
     case 'errorCode':
       return 2;
     case 'int32':
-    case 'uint32':
       return 4;
     case 'int64':
     case 'float64':

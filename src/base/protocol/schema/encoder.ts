@@ -194,8 +194,6 @@ function createFieldEncoder(field: Field, context: FieldContext): EncodeFunction
       return (writer, value) => writer.int64(value);
     case 'uint16':
       return (writer, value) => writer.uint16(value);
-    case 'uint32':
-      return (writer, value) => writer.uint32(value);
     case 'float64':
       return (writer, value) => writer.float64(value);
     case 'bool':

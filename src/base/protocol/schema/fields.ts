@@ -5,7 +5,7 @@ import { everyVersion, intersectVersions, parseVersions, type VersionRange } fro
 /** Type of a field in Kafka's protocol. */
 export type FieldKind = ScalarKind | 'array' | 'struct';
 export type ScalarKind =
-  'int8' | 'int16' | 'int32' | 'int64' | 'uint16' | 'uint32' | 'float64' | 'bool' | 'string' | 'bytes' | 'records' | 'uuid' | 'errorCode';
+  'int8' | 'int16' | 'int32' | 'int64' | 'uint16' | 'float64' | 'bool' | 'string' | 'bytes' | 'records' | 'uuid' | 'errorCode';
 
 /** Options of a field. Their names and the syntax of version ranges are the same as in Kafka's message definitions. */
 export interface FieldOptions<T> {
@@ -136,10 +136,6 @@ export function int64<const O extends FieldOptions<bigint> = NoOptions>(options?
 
 export function uint16<const O extends FieldOptions<number> = NoOptions>(options?: O): Scalar<number, O> {
   return field('uint16', options) as Scalar<number, O>;
-}
-
-export function uint32<const O extends FieldOptions<number> = NoOptions>(options?: O): Scalar<number, O> {
-  return field('uint32', options) as Scalar<number, O>;
 }
 
 export function float64<const O extends FieldOptions<number> = NoOptions>(options?: O): Scalar<number, O> {

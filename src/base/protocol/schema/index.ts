@@ -20,7 +20,6 @@ export {
   string,
   struct,
   uint16,
-  uint32,
   uuid,
 } from './fields.ts';
 export { type InputLimits, InputMeter, maxInputLimits } from './input-meter.ts';

@@ -69,7 +69,7 @@ test('Reader.bytes() returns a view of the buffer, not a copy', () => {
   expect(bytes.toString('hex')).toBe('ccbb');
 });
 
-test.each(['int8', 'int16', 'int32', 'int64', 'uint16', 'uint32', 'float64', 'bool', 'uuid'] as const)(
+test.each(['int8', 'int16', 'int32', 'int64', 'uint16', 'float64', 'bool', 'uuid'] as const)(
   'reading a value of the type %s fails if the value is truncated',
   (type) => {
     const within = new Reader(Buffer.alloc(40), 0, 20);

@@ -77,10 +77,6 @@ export class Reader {
     return this.int16() & 0xffff;
   }
 
-  uint32(): number {
-    return this.int32() >>> 0;
-  }
-
   float64(): number {
     return this.buffer.readDoubleBE(this.#take(8));
   }

@@ -73,7 +73,6 @@ test.each([
   { type: 'int32', value: undefined },
   { type: 'int64', value: 2n ** 63n },
   { type: 'uint16', value: -1 },
-  { type: 'uint32', value: 2 ** 32 },
   { type: 'unsignedVarint', value: -1 },
   { type: 'uuid', value: 'AAAA' },
   { type: 'uuid', value: '!AAAAAAAAAAAAAAAAAAAAA' },

@@ -87,11 +87,6 @@ export class Writer {
     this.int16((value << 16) >> 16);
   }
 
-  uint32(value: number): void {
-    if (value >>> 0 !== value) throwOutOfRange(value, 'uint32');
-    this.int32(value | 0);
-  }
-
   float64(value: number): void {
     const at = this.#take(8);
     this.#chunk.writeDoubleBE(value, at);
