@@ -9,8 +9,11 @@ export interface FetchPosition {
   readonly currentLeaderEpoch: number;
   readonly fetchOffset: bigint;
   readonly lastFetchedEpoch: number;
+  /** Log start offset of the follower; -1 for a consumer. */
   readonly logStartOffset: bigint;
+  /** High watermark that the follower knows. The maximum int64 means that the follower needs no high watermark updates (KIP-1166). */
   readonly highWatermark: bigint;
+  /** See `fetchRequestPartitionExtensions`. */
   readonly commonEndOffset?: bigint;
 }
 

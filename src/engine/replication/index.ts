@@ -3,6 +3,7 @@
  * replicas when the metadata changes. The logs are in `storage/`.
  */
 
+export type { FetchPosition } from './fetch-session.ts';
 export type { FollowerFetch } from './leader.ts';
 export type { LocalLogs } from './local-logs.ts';
 export type { LocalPartitions } from './local-partitions.ts';

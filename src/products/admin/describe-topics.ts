@@ -1,4 +1,4 @@
-import { type Cluster, createRequestError } from '#client';
+import { type Cluster, createRequestError, type KnownPartition } from '#client';
 import { type ErrorName, KafkaError } from '#protocol';
 import { type DescribeTopicPartitionsResponse, describeTopicPartitions } from '#protocol/apis/describe-topic-partitions.ts';
 import { type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
@@ -6,13 +6,7 @@ import { ascending } from '#text';
 import { getOrInsert } from '#util';
 
 /** The state of one partition, as reported by the cluster. */
-export interface DescribedPartition {
-  readonly partition: number;
-  /** The broker id of the leader; -1 if the partition has no leader. */
-  readonly leader: number;
-  readonly leaderEpoch: number;
-  readonly replicas: readonly number[];
-  readonly isr: readonly number[];
+export interface DescribedPartition extends Omit<KnownPartition, 'addingReplicas'> {
   /** Eligible leader replicas (KIP-966). null if the cluster does not report them. */
   readonly elr: readonly number[] | null;
   readonly lastKnownElr: readonly number[] | null;

@@ -61,6 +61,16 @@ interface RouteDescription {
   readonly feature?: Feature;
   /** Custom error handler of the route. If it returns undefined, the error is sent in the API's usual format. */
   sendError?(problem: HttpProblem, request: FastifyRequest, reply: FastifyReply): FastifyReply | undefined;
+  /**
+   * Handles the request, and returns the response. A raw route may call `reply.hijack()` instead. If it returns a string, that is sent as
+   * JSON, unless the handler sets another content type.
+   */
+  handle(
+    input: RouteInput<unknown, unknown, unknown>,
+    context: RouteContext,
+    request: FastifyRequest,
+    reply: FastifyReply,
+  ): Promise<unknown>;
 }
 
 /** A checked request. */
@@ -82,12 +92,6 @@ export interface JsonRoute extends RouteDescription {
   readonly status?: 200 | 201 | 202;
   /** Returns the path of the resource that the request has created, for the header Location. */
   location?(response: unknown): string;
-  handle(
-    input: RouteInput<unknown, unknown, unknown>,
-    context: RouteContext,
-    request: FastifyRequest,
-    reply: FastifyReply,
-  ): Promise<unknown>;
 }
 
 /** A route that reads its body or writes its response as a stream, or that supports several content types. */
@@ -105,16 +109,6 @@ export interface RawRoute extends RouteDescription {
    * itself.
    */
   readonly hasEndlessBody?: true;
-  /**
-   * Handles the request. The return value is sent as the response, unless the handler has called `reply.hijack()`. A string is sent as
-   * JSON, unless the handler sets another content type.
-   */
-  handle(
-    input: RouteInput<unknown, unknown, unknown>,
-    context: RouteContext,
-    request: FastifyRequest,
-    reply: FastifyReply,
-  ): Promise<unknown>;
 }
 
 export type Route = JsonRoute | RawRoute;

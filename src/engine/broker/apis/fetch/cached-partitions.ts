@@ -1,25 +1,15 @@
 import { type ResponseInput, zeroUuid } from '#protocol';
 import type { FetchRequest, fetch } from '#protocol/apis/fetch.ts';
+import type { FetchPosition } from '#replication';
 import { PartitionMap, type Steps } from '#util';
 
 export type FetchedPartition = ResponseInput<typeof fetch>['responses'][number]['partitions'][number];
 
 /** One partition in a fetch request. */
-export interface RequestedPartition {
+export interface RequestedPartition extends FetchPosition {
   /** Topic name; empty if the request identifies topics by id. */
   readonly topic: string;
-  readonly topicId: string;
-  readonly partition: number;
-  readonly currentLeaderEpoch: number;
-  readonly fetchOffset: bigint;
-  readonly lastFetchedEpoch: number;
   readonly maxBytes: number;
-  /** Log start offset of the follower; -1 for a consumer. */
-  readonly logStartOffset: bigint;
-  /** High watermark that the follower knows. The maximum int64 means that the follower needs no high watermark updates (KIP-1166). */
-  readonly highWatermark: bigint;
-  /** See `fetchRequestPartitionExtensions`. */
-  readonly commonEndOffset?: bigint;
 }
 
 const maxInt64 = 0x7fff_ffff_ffff_ffffn;
