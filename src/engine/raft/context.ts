@@ -14,6 +14,7 @@ import type {
   RaftConfig,
   RaftEffect,
   RaftRequest,
+  RaftResponse,
   ReplicaKey,
   ResponseBase,
   SnapshotId,
@@ -111,6 +112,10 @@ export class RaftContext {
 
   emit(effect: RaftEffect): void {
     this.#effects.push(effect);
+  }
+
+  respond(requestId: number, response: RaftResponse): void {
+    this.emit({ type: 'respond', requestId, response });
   }
 
   /** Returns the effects that were emitted since the last call. The caller must carry them out. */

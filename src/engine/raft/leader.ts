@@ -157,12 +157,12 @@ export class Leader implements RaftState {
     const base = { type: 'fetch' as const, ...responseBase, highWatermark: context.highWatermark, logStartOffset: log.startOffset };
     const snapshot = this.#snapshotToFetch(request);
     if (snapshot !== undefined) {
-      context.emit({ type: 'respond', requestId, response: { ...base, snapshot } });
+      context.respond(requestId, { ...base, snapshot });
       return;
     }
     const diverging = this.#findDivergingEpoch(request);
     if (diverging !== undefined) {
-      context.emit({ type: 'respond', requestId, response: { ...base, diverging } });
+      context.respond(requestId, { ...base, diverging });
       return;
     }
 
@@ -186,11 +186,7 @@ export class Leader implements RaftState {
     const { snapshot, position } = request;
     this.progress.saveFetchTime(request.replica, this.#context.voters.latest, this.#context.now);
     const responseBase = this.#context.responseBase('NONE', this.leader);
-    this.#context.emit({
-      type: 'respond',
-      requestId,
-      response: { type: 'fetchSnapshot', ...responseBase, snapshot, position, size: 0, readChunk: true },
-    });
+    this.#context.respond(requestId, { type: 'fetchSnapshot', ...responseBase, snapshot, position, size: 0, readChunk: true });
   }
 
   /** Time of the last fetch by a replica, or the start of this leadership if the replica has not fetched yet. */
@@ -290,30 +286,22 @@ export class Leader implements RaftState {
   #completeFetch({ requestId, request }: WaitingFetch): void {
     const context = this.#context;
     this.#waitingFetches.delete(requestId);
-    context.emit({
-      type: 'respond',
-      requestId,
-      response: {
-        type: 'fetch',
-        ...context.responseBase('NONE', this.leader),
-        highWatermark: context.highWatermark,
-        logStartOffset: context.log.startOffset,
-        readFrom: request.fetchOffset,
-      },
+    context.respond(requestId, {
+      type: 'fetch',
+      ...context.responseBase('NONE', this.leader),
+      highWatermark: context.highWatermark,
+      logStartOffset: context.log.startOffset,
+      readFrom: request.fetchOffset,
     });
   }
 
   #rejectFetch(requestId: number): void {
     const context = this.#context;
-    context.emit({
-      type: 'respond',
-      requestId,
-      response: {
-        type: 'fetch',
-        ...context.responseBase('NOT_LEADER_OR_FOLLOWER', undefined),
-        highWatermark: -1n,
-        logStartOffset: -1n,
-      },
+    context.respond(requestId, {
+      type: 'fetch',
+      ...context.responseBase('NOT_LEADER_OR_FOLLOWER', undefined),
+      highWatermark: -1n,
+      logStartOffset: -1n,
     });
   }
 

@@ -49,15 +49,11 @@ export function handleRequest(context: RaftContext, state: RaftState, requestId:
 }
 
 function handleDiscovery(context: RaftContext, requestId: number): void {
-  context.emit({
-    type: 'respond',
-    requestId,
-    response: {
-      type: 'discover',
-      clusterId: context.clusterId,
-      self: context.clusterId === undefined ? context.self : undefined,
-      knownPeers: context.clusterId === undefined ? context.formation.foundPeers() : [],
-    },
+  context.respond(requestId, {
+    type: 'discover',
+    clusterId: context.clusterId,
+    self: context.clusterId === undefined ? context.self : undefined,
+    knownPeers: context.clusterId === undefined ? context.formation.foundPeers() : [],
   });
 }
 
@@ -84,7 +80,7 @@ function handleElectionRequest(context: RaftContext, requestId: number, request:
 
 function handleVote(context: RaftContext, requestId: number, request: VoteMessage): void {
   const response = (granted: boolean) => {
-    context.emit({ type: 'respond', requestId, response: { type: 'vote', ...context.responseBase('NONE', context.leader), granted } });
+    context.respond(requestId, { type: 'vote', ...context.responseBase('NONE', context.leader), granted });
   };
   const entersEpoch = request.epoch > context.election.epoch && (!request.preVote || context.trust.isFromKnownSender(request));
   if (entersEpoch) context.transitionTo.unattached(request.epoch);
@@ -161,16 +157,15 @@ function respondWithoutData(
   error: ErrorName,
 ): void {
   const responseBase = context.responseBase(error, context.leader);
-  const respond = (response: Parameters<RaftContext['emit']>[0] & { type: 'respond' }) => context.emit(response);
-  if (request.type === 'vote') respond({ type: 'respond', requestId, response: { type: 'vote', ...responseBase, granted: false } });
+  if (request.type === 'vote') context.respond(requestId, { type: 'vote', ...responseBase, granted: false });
   else if (request.type === 'fetch') {
-    respond({ type: 'respond', requestId, response: { type: 'fetch', ...responseBase, highWatermark: -1n, logStartOffset: -1n } });
+    context.respond(requestId, { type: 'fetch', ...responseBase, highWatermark: -1n, logStartOffset: -1n });
   } else if (request.type === 'fetchSnapshot') {
     const { position, snapshot } = request;
-    respond({ type: 'respond', requestId, response: { type: 'fetchSnapshot', ...responseBase, snapshot, position, size: 0 } });
+    context.respond(requestId, { type: 'fetchSnapshot', ...responseBase, snapshot, position, size: 0 });
   } else if (request.type === 'beginQuorumEpoch' || request.type === 'endQuorumEpoch') {
-    respond({ type: 'respond', requestId, response: { type: request.type, ...responseBase } });
+    context.respond(requestId, { type: request.type, ...responseBase });
   } else {
-    respond({ type: 'respond', requestId, response: { type: request.type, ...responseBase, message: null } });
+    context.respond(requestId, { type: request.type, ...responseBase, message: null });
   }
 }

@@ -226,6 +226,6 @@ export class VoterChanges {
   #respond(requestId: number | undefined, type: Kind, error: ErrorName, message: string | null): void {
     if (requestId === undefined) return;
     const response = { type, ...this.#context.responseBase(error, this.#leader.leader), message };
-    this.#context.emit({ type: 'respond', requestId, response });
+    this.#context.respond(requestId, response);
   }
 }
