@@ -10,6 +10,14 @@ const maxSettleSeconds = 330;
 const failoverSeconds = 60;
 /** The election, and the next sample of the new coordinator. */
 const maxRecoverySeconds = 25;
+/** Only ends a run in which a group never recovers from being cut off. */
+const maxFailoverSeconds = 180;
+const minRecoveredSamples = 5;
+/**
+ * The causes that are true of a group whose consumers are cut off. kafkajs looks for its coordinator only when it joins. So it dials a dead
+ * one for about 35 s, in which it hardly reads and loses its session. Then it crashes, and joins again. It does the same with Apache Kafka.
+ */
+const causesOfCutOff: readonly Cause[] = ['no-members', 'slow-or-hung', 'no-commits', 'slow', 'catching-up', 'unknown'];
 
 export interface TableOptions {
   readonly situations: readonly Situation[];
@@ -24,6 +32,8 @@ export interface TableOptions {
 interface Sample {
   /** Since the start of the phase. */
   readonly seconds: number;
+  /** Whether a consumer reports that it is cut off from its killed coordinator, or was so lately that the answer may still show it. */
+  readonly isCutOff: boolean;
   /** Undefined if the request has failed. */
   readonly causes: readonly { readonly cause: Cause; readonly evidence: string; readonly nextStep: string }[] | undefined;
 }
@@ -44,18 +54,24 @@ export async function runTable(options: TableOptions): Promise<{ table: string[]
   const api = createClient(cluster.url(1));
   const joined = await waitForConsumers(api, groups);
   options.log(`all consumers have joined after ${joined} s`);
-  const hasSettled = (row: Row) => [row.page, row.list].every((samples) => fromFirstRight(row, samples).length >= minSamples);
-  const calm = await watch(api, groups, options, (rows, seconds) => rows.every(hasSettled) || seconds > maxSettleSeconds);
+  const hasSettled = (row: Row, count: number) => [row.page, row.list].every((samples) => fromFirstRight(row, samples).length >= count);
+  const calm = await watch(api, groups, options, {
+    isDone: (rows, seconds) => rows.every((row) => hasSettled(row, minSamples)) || seconds > maxSettleSeconds,
+  });
   const problems = calm.flatMap((row) => judge(row, false));
   const table = calm.map((row) => `${row.group.padEnd(32)}${summarize(row).padEnd(60)}`);
   if (!options.hasFailover) return { table, problems };
 
   const byCoordinator = Map.groupBy((await api.listGroups({ limit: 1_000 })).groups, ({ coordinator }) => coordinator);
-  const [victim] = [...byCoordinator].sort(([, a], [, b]) => b.length - a.length)[0]!;
-  options.log(`killing broker ${victim}`);
+  const [victim, orphans] = [...byCoordinator].sort(([, a], [, b]) => b.length - a.length)[0]!;
+  options.log(`killing broker ${victim}, the coordinator of ${orphans.map(({ group }) => group).join(', ')}`);
   await cluster.kill(victim);
   const survivor = createClient(cluster.url(cluster.ids.find((id) => id !== victim)!));
-  const after = await watch(survivor, groups, options, (_, seconds) => seconds > failoverSeconds);
+  const hasRecovered = (row: Row) => !mustRejoin(row) || hasSettled(row, minRecoveredSamples);
+  const after = await watch(survivor, groups, options, {
+    isDone: (rows, seconds) => seconds > (rows.every(hasRecovered) ? failoverSeconds : maxFailoverSeconds),
+    isCutOff: ({ group }) => orphans.some((orphan) => orphan.group === group) && stage.secondsSinceCutOff(group) < maxRecoverySeconds,
+  });
   return {
     table: table.map((line, index) => `${line} after the kill: ${summarize(after[index]!)}`),
     problems: [...problems, ...after.flatMap((row) => judge(row, true)).map((problem) => `after the kill, ${problem}`)],
@@ -80,13 +96,13 @@ async function watch(
   api: KafkaHttp,
   groups: readonly StagedGroup[],
   { sampleEveryMs, log }: TableOptions,
-  isDone: (rows: readonly Row[], seconds: number) => boolean,
+  { isDone, isCutOff }: { isDone: (rows: readonly Row[], seconds: number) => boolean; isCutOff?: (group: StagedGroup) => boolean },
 ): Promise<Row[]> {
   const rows = groups.map((group): Row => ({ ...group, page: [], list: [] }));
   const start = performance.now();
   const seconds = () => Math.round((performance.now() - start) / 1000);
   const add = (row: Row, source: 'page' | 'list', causes: Sample['causes']) => {
-    const [previous, sample] = [row[source].at(-1), { seconds: seconds(), causes }];
+    const [previous, sample] = [row[source].at(-1), { seconds: seconds(), isCutOff: isCutOff?.(row) ?? false, causes }];
     if (nameOf(sample) !== (previous ? nameOf(previous) : 'none'))
       log(`${sample.seconds} s, ${source} of ${row.group}: ${nameOf(sample)}. ${causes?.map(({ evidence }) => evidence).join(' ') ?? ''}`);
     row[source].push(sample);
@@ -103,50 +119,67 @@ async function watch(
   return rows;
 }
 
-/** No answer may be wrong. From the first right answer on, nine of ten must be right. */
+/**
+ * No answer may be wrong. From the first right answer on, nine of ten must be right. A group that was cut off must join and get a right answer
+ * again, and is counted from there.
+ */
 function judge(row: Row, isFailover: boolean): string[] {
   const { situation, client, group } = row;
-  const isDisrupted = isFailover && client === 'kafkajs' && situation.hasLongBatches;
   const accepted = [
     ...causesOf(situation, client),
     ...(situation.alsoTrue ?? []),
     // This answer is not wrong for a group that is behind, but it does not count as right either.
     ...(situation.causes.length > 0 ? ['unknown'] : []),
-    ...(isDisrupted ? ['no-commits', 'no-members', 'slow'] : []),
   ];
   return (['page', 'list'] as const).flatMap((source) => {
     const samples = row[source].filter(({ seconds, causes }) => !isFailover || causes !== undefined || seconds > maxRecoverySeconds);
     const settled = fromFirstRight(row, samples);
+    const cutOff = mustRejoin(row) ? samples.find(({ isCutOff }) => isCutOff) : undefined;
     const wrong = samples.flatMap((sample) => {
-      const allowed = isFailover || settled.includes(sample) ? accepted : [...accepted, ...(situation.atFirst ?? [])];
+      const isDisrupted = cutOff !== undefined && sample.seconds >= cutOff.seconds;
+      const passing = isDisrupted ? causesOfCutOff : isFailover ? [] : (situation.atFirst ?? []);
+      const allowed = [...accepted, ...(settled.includes(sample) ? [] : passing), ...(sample.isCutOff ? ['no-members'] : [])];
       return (sample.causes ?? [])
         .filter(({ cause, nextStep }) => !allowed.includes(cause) || (cause !== 'stuck' && /to skip/i.test(nextStep)))
         .map(({ cause, evidence }) => `says ${cause} after ${sample.seconds} s: ${evidence}`);
     });
     const right = settled.filter((sample) => isRight(row, sample)).length;
-    const isLate = isFailover ? (settled[0]?.seconds ?? Number.POSITIVE_INFINITY) > maxRecoverySeconds : settled.length < minSamples;
+    const isLate =
+      isFailover && cutOff === undefined
+        ? (settled[0]?.seconds ?? Number.POSITIVE_INFINITY) > maxRecoverySeconds
+        : settled.length < (isFailover ? minRecoveredSamples : minSamples);
+    const minRight = cutOff !== undefined && situation.hasLongBatches ? 1 : Math.floor(0.9 * settled.length);
     return [
       ...wrong.slice(0, 1),
-      ...(isLate && !isDisrupted ? ['is not right in time'] : []),
-      ...(right < Math.floor(0.9 * settled.length) && !isDisrupted ? [`is right in only ${right} of ${settled.length} samples`] : []),
+      ...(isLate ? ['is not right in time'] : []),
+      ...(right < minRight ? [`is right in only ${right} of ${settled.length} samples`] : []),
     ].map((problem) => `the ${source} of ${group} ${problem}`);
   });
 }
 
-function isRight({ situation, client }: StagedGroup, { causes }: Sample): boolean {
+/** A consumer that hangs never joins again. */
+function mustRejoin({ situation, page, list }: Row): boolean {
+  return situation.fault?.[0] !== 'hang' && [...page, ...list].some(({ isCutOff }) => isCutOff);
+}
+
+function isRight({ situation, client }: StagedGroup, { causes, isCutOff }: Sample): boolean {
+  // If the leader has died too, no connection shows that a hung consumer still runs. Without members and commits, a group has no lag.
+  if (isCutOff && (situation.isNew ? causes?.length === 0 : causes?.some(({ cause }) => cause === 'no-members'))) return true;
   const expected = causesOf(situation, client);
   return expected.length === 0 ? causes?.length === 0 : (causes ?? []).some(({ cause }) => expected.includes(cause));
 }
 
 function fromFirstRight(row: Row, samples: readonly Sample[]): Sample[] {
-  const first = samples.findIndex((sample) => isRight(row, sample));
+  const lastCutOff = mustRejoin(row) ? samples.findLastIndex(({ isCutOff }) => isCutOff) : -1;
+  const first = samples.findIndex((sample, index) => index > lastCutOff && isRight(row, sample));
   return first < 0 ? [] : samples.slice(first);
 }
 
 function summarize(row: Row): string {
   const settled = fromFirstRight(row, row.page);
   const counts = Array.from(Map.groupBy(settled, nameOf), ([name, { length }]) => `${length} ${name}`);
-  return settled.length === 0 ? 'never right' : `from ${settled[0]!.seconds} s: ${counts.join(', ')}`;
+  const summary = settled.length === 0 ? 'never right' : `from ${settled[0]!.seconds} s: ${counts.join(', ')}`;
+  return row.page.some(({ isCutOff }) => isCutOff) ? `cut off, ${summary}` : summary;
 }
 
 function nameOf({ causes }: Sample): string {

@@ -16,7 +16,7 @@ export interface Situation {
   readonly alsoTrue?: readonly Cause[];
   /** Causes that are true until the situation has developed. */
   readonly atFirst?: readonly Cause[];
-  /** If its coordinator is killed during a long batch, kafkajs fails to commit, and can lose its session. The true cause then changes. */
+  /** kafkajs commits only after each batch. So after it has rejoined, its speed is unknown for minutes. */
   readonly hasLongBatches?: true;
   /** Takes too long for the short form. */
   readonly isLong?: true;

@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Kafka, logLevel, Partitioners, type Producer, type ProducerConfig } from 'kafkajs';
 import { createClient, type KafkaHttp } from '#http/client/index.ts';
@@ -9,6 +10,9 @@ import type { ClientName, Situation } from './situations.ts';
 /**
  * Each program gets the bootstrap servers as its argument, and runs many consumers. The input line
  * `ID TOPIC RECORD_MS FAULT FAULT_OFFSET SETTING=VALUE...` starts one, and the line `ID` closes it. A crashed consumer restarts after 5 s.
+ *
+ * The kafkajs program prints `cut-off ID` when a connection of a member fails, `connected ID` when its coordinator has accepted a join or
+ * a heartbeat, and `outside ID` when it has closed.
  */
 const programs: Record<ClientName, Program | undefined> = {
   kafkajs: nodeProgram('kafkajs', 'kafkajs-staged.ts'),
@@ -33,7 +37,8 @@ export class Stage {
   readonly #stopped = new AbortController();
   readonly #children = new Map<string, ChildProcess>();
   readonly #producers: Producer[] = [];
-  #nextId = 0;
+  /** By the id of each consumer. `cutOffUntil` is infinite while it is cut off. */
+  readonly #consumers: { readonly group: string; cutOffUntil: number }[] = [];
 
   constructor(cluster: BrokerProcesses) {
     this.#cluster = cluster;
@@ -67,6 +72,12 @@ export class Stage {
       return producer.sendBatch({ topicMessages });
     });
     return groups;
+  }
+
+  /** Returns the seconds since a consumer of the group was last cut off, by its own report: 0 if it still is, and infinite if none was. */
+  secondsSinceCutOff(group: string): number {
+    const until = Math.max(...this.#consumers.filter((consumer) => consumer.group === group).map(({ cutOffUntil }) => cutOffUntil));
+    return Math.max(0, performance.now() - until) / 1000;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -139,7 +150,7 @@ export class Stage {
   /** @returns a function that closes the consumer */
   #consume({ group, client, situation }: StagedGroup, more: Record<string, string> = {}): () => void {
     const { recordMs = 0, fault = ['hang', -1] } = situation;
-    const id = this.#nextId++;
+    const id = this.#consumers.push({ group: more['group.id'] ?? group, cutOffUntil: Number.NEGATIVE_INFINITY }) - 1;
     const settings = Object.entries({ 'group.id': group, 'auto.offset.reset': 'earliest', ...situation.settings, ...more });
     const start = () => {
       const child = this.#processOf(client, fault[0] === 'exit' ? group : client);
@@ -153,15 +164,21 @@ export class Stage {
   #processOf(client: ClientName, key: string): ChildProcess {
     if (this.#children.get(key)?.exitCode !== null) {
       const { command, before } = programs[client]!;
-      this.#children.set(
-        key,
-        spawn(command, [...before, this.#cluster.bootstrap], {
-          stdio: ['pipe', 'inherit', 'inherit'],
-          env: { ...process.env, NODE_NO_WARNINGS: '1' },
-        }),
-      );
+      const child = spawn(command, [...before, this.#cluster.bootstrap], {
+        stdio: ['pipe', 'pipe', 'inherit'],
+        env: { ...process.env, NODE_NO_WARNINGS: '1' },
+      });
+      createInterface({ input: child.stdout }).on('line', (line) => this.#readReport(line));
+      this.#children.set(key, child);
     }
     return this.#children.get(key)!;
+  }
+
+  #readReport(line: string): void {
+    const [, state, id] = /^(cut-off|connected|outside) (\d+)$/.exec(line) ?? [];
+    const consumer = this.#consumers[Number(id)];
+    if (consumer === undefined) console.log(line);
+    else consumer.cutOffUntil = state === 'cut-off' ? Number.POSITIVE_INFINITY : Math.min(consumer.cutOffUntil, performance.now());
   }
 
   async #connect(config: ProducerConfig = {}): Promise<Producer> {

@@ -1,7 +1,7 @@
-/** Runs consumers that are slow, hang or crash. test/campaigns/lag/stage.ts describes the input. */
+/** Runs consumers that are slow, hang or crash. test/campaigns/lag/stage.ts describes the input and the output. */
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Consumer, type EachMessagePayload, Kafka, logLevel } from 'kafkajs';
+import { type Consumer, type EachMessagePayload, Kafka, type LogEntry, logLevel } from 'kafkajs';
 
 const brokers = process.argv[2]!.split(',');
 /** The function that ends the current life of each consumer. */
@@ -21,12 +21,21 @@ async function supervise([id, topic, recordMs, fault, faultOffset, ...pairs]: st
   do {
     const ended = Promise.withResolvers<void>();
     running.set(id!, ended.resolve);
-    const kafka = new Kafka({ brokers, clientId: settings['client.id'], logLevel: logLevel.NOTHING });
+    let state: 'outside' | 'connected' | 'cut-off' = 'outside';
+    const report = (next: typeof state) => {
+      if (next !== state) console.log(`${next} ${id}`);
+      state = next;
+    };
+    // kafkajs has no event for a failed connection.
+    const readLog = ({ log }: LogEntry) => state === 'connected' && log.message.startsWith('Connection error') && report('cut-off');
+    const kafka = new Kafka({ brokers, clientId: settings['client.id'], logLevel: logLevel.ERROR, logCreator: () => readLog });
     const timeout = Number(settings['session.timeout.ms']);
     const consumer = kafka.consumer({
       groupId: settings['group.id'],
       ...(timeout > 0 && { sessionTimeout: timeout, rebalanceTimeout: timeout }),
     });
+    consumer.on(consumer.events.GROUP_JOIN, () => report('connected'));
+    consumer.on(consumer.events.HEARTBEAT, () => report('connected'));
     await consumer.subscribe({
       topics: (settings['topics'] ?? topic).split(','),
       fromBeginning: settings['auto.offset.reset'] === 'earliest',
@@ -43,6 +52,7 @@ async function supervise([id, topic, recordMs, fault, faultOffset, ...pairs]: st
     });
     await ended.promise;
     await consumer.disconnect();
+    report('outside');
     await pause(5_000);
   } while (running.has(id!));
 }
