@@ -1,7 +1,16 @@
 /** Runs consumers that are slow, hang or crash. test/campaigns/lag/stage.ts describes the input and the output. */
+import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Consumer, type EachMessagePayload, Kafka, type LogEntry, logLevel } from 'kafkajs';
+
+// When the list of brokers changes, kafkajs waits for its fetchers and creates new ones, even if the consumer was closed meanwhile. Their
+// fetches then return at once, in an endless loop of microtasks that blocks all other consumers of this process. An error ends that loop.
+const runner = createRequire(import.meta.url)('kafkajs/src/consumer/runner.js').prototype;
+const fetchBatches = runner.fetch;
+runner.fetch = function (this: { running: boolean }, nodeId: string) {
+  return this.running ? fetchBatches.call(this, nodeId) : Promise.reject(new Error('The consumer is closed.'));
+};
 
 const brokers = process.argv[2]!.split(',');
 /** The function that ends the current life of each consumer. */
