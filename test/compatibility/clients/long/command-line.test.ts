@@ -21,14 +21,14 @@ interface Row {
 }
 
 const clusters = [
-  { whose: 'our brokers', start: () => BrokerProcesses.start(3) },
-  { whose: 'Apache Kafka', start: () => KafkaProcesses.start(1, { heap: '512m', startMs: 200_000 }) },
+  { whose: 'our brokers', clientAddress: localhostAddress, start: () => BrokerProcesses.start(3) },
+  { whose: 'Apache Kafka', clientAddress: '127.0.0.1', start: () => KafkaProcesses.start(1, { heap: '512m', startMs: 200_000 }) },
 ];
 
 describe.runIf(thirdParty.kafkaTools !== undefined).each(clusters)(
   "the command line and Apache Kafka's tools, with $whose",
   { timeout: 300_000 },
-  ({ start }) => {
+  ({ clientAddress, start }) => {
     let cluster: BrokerProcesses | KafkaProcesses;
     let tools: KafkaTools;
     const programs: Program[] = [];
@@ -227,7 +227,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined).each(clusters)(
       const rows = await rowsByOurs('readers');
       expect(
         rows.map(({ topic, partition, current, end, lag, host, client }) => [topic, partition, current, end, lag, host, client]),
-      ).toEqual([0, 1, 2].map((partition) => ['read', partition, '3', '3', '0', localhostAddress, 'kafka-lite-cluster']));
+      ).toEqual([0, 1, 2].map((partition) => ['read', partition, '3', '3', '0', clientAddress, 'kafka-lite-cluster']));
       expect(await rowsByTheirs('readers')).toEqual(rows);
       expect(await ours('group', 'delete', 'readers')).toMatchObject({ code: 1, errors: expect.stringContaining(rows[0]!.member) });
 
