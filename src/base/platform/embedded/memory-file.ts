@@ -20,9 +20,9 @@ export class MemoryFile implements PlatformFile {
   readonly path: string;
   readonly canWriteThrough = true;
   size: number;
-  readonly #stored: StoredFile;
+  /** Undefined once the file is closed, so that whoever still holds this object does not keep the content of a deleted file in memory. */
+  #stored: StoredFile | undefined;
   readonly #isWritable: boolean;
-  #isClosed = false;
   #hasUnsyncedWrites = true;
 
   constructor(path: string, stored: StoredFile, isWritable: boolean) {
@@ -33,14 +33,14 @@ export class MemoryFile implements PlatformFile {
   }
 
   write(buffers: readonly Uint8Array[], position: number): void {
-    this.#assertUsable('write');
+    const stored = this.#use('write');
     this.#hasUnsyncedWrites = true;
     if (position > this.size)
       throw new RangeError(`cannot write at position ${position} of ${this.path}, which has only ${this.size} bytes`);
     const bytes = buffers.length === 1 ? buffers[0]! : Buffer.concat(buffers);
     if (bytes.length === 0) return;
-    this.#stored.content.write(bytes, position);
-    this.#stored.modifiedMs = wallClockMs();
+    stored.content.write(bytes, position);
+    stored.modifiedMs = wallClockMs();
     this.size = Math.max(this.size, position + bytes.length);
   }
 
@@ -52,8 +52,7 @@ export class MemoryFile implements PlatformFile {
   }
 
   readNow(position: number, length: number): Buffer {
-    this.#assertUsable('read');
-    return this.#stored.content.read(position, length);
+    return this.#use('read').content.read(position, length);
   }
 
   async read(position: number, length: number): Promise<Buffer> {
@@ -61,23 +60,24 @@ export class MemoryFile implements PlatformFile {
   }
 
   truncate(size: number): void {
-    this.#assertUsable('write');
+    this.#use('write').resize(size);
     this.#hasUnsyncedWrites = true;
-    this.#stored.resize(size);
     this.size = size;
   }
 
   async sync(): Promise<void> {
-    this.#assertUsable('read');
+    this.#use('read');
     this.#hasUnsyncedWrites = false;
   }
 
   close(): void {
-    this.#isClosed = true;
+    this.#stored = undefined;
   }
 
-  #assertUsable(use: 'read' | 'write'): void {
-    if (this.#isClosed) throw new Error(`the file ${this.path} is already closed`);
+  /** Returns the stored file, or throws if it is closed or does not allow this use. */
+  #use(use: 'read' | 'write'): StoredFile {
+    if (this.#stored === undefined) throw new Error(`the file ${this.path} is already closed`);
     if (use === 'write' && !this.#isWritable) throw createDiskError('EBADF', this.path, 'write');
+    return this.#stored;
   }
 }
