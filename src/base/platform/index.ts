@@ -83,7 +83,7 @@ export { SystemRandom } from './node/random.ts';
 export { readServerCertificates } from './node/server-certificates.ts';
 export { describeStandardInput } from './node/standard-input.ts';
 export { explainTlsError, hasUnknownAuthority } from './node/tls-error.ts';
-export { clientTlsOptions, isKnownCipher } from './node/tls-options.ts';
+export { checkClientTls, clientTlsOptions, isKnownCipher } from './node/tls-options.ts';
 export { TlsServer } from './node/tls-server.ts';
 export { joinUnreadParts } from './node/unread-parts.ts';
 export { type ByteRange, hasFailed, type ObjectStore, ObjectStoreError, type StoredObject } from './object-store.ts';

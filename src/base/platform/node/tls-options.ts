@@ -38,6 +38,11 @@ export function createNodeTlsServer({ clientAuth, ...settings }: ServerTls): tls
   return server;
 }
 
+/** Throws the error of OpenSSL that every connection with these settings would get, for example because of a wrong key. */
+export function checkClientTls(settings: ClientTls): void {
+  contextOf(settings);
+}
+
 function contextOf(settings: ClientTls): tls.SecureContext {
   return getOrInsert(contexts, settings, () => {
     const { ca, cert, key, passphrase } = settings;

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { type EffectiveConfigs, emptyImage } from '#metadata';
-import type { Address, ClientTls, Disk, Logger, Platform } from '#platform';
-import { type ClusterCertificates, keyStoreVersions, readClientTls, type SettingReader } from '#security';
+import { type Address, type ClientTls, checkClientTls, type Disk, type Logger, type Platform } from '#platform';
+import { type ClusterCertificates, explainTlsFault, keyStoreVersions, readClientTls, type SettingReader } from '#security';
 import { type TlsChoices, usesTls } from '#transport';
 import type { BrokerConfig } from '../../config/broker-config.ts';
 import { listenerSecurityOf } from './listener-protocol.ts';
@@ -25,7 +25,7 @@ class InterBrokerTls {
 
   /** @throws KafkaError INVALID_CONFIG */
   static async load(options: InterBrokerTlsOptions): Promise<InterBrokerTls> {
-    return new InterBrokerTls(options, await readClientTls(options));
+    return new InterBrokerTls(options, await readUsableTls(options));
   }
 
   private constructor(options: InterBrokerTlsOptions, current: ClientTls) {
@@ -43,7 +43,7 @@ class InterBrokerTls {
   async reload(): Promise<void> {
     this.#fileVersions = this.#readFileVersions();
     try {
-      this.#current = await readClientTls(this.#options);
+      this.#current = await readUsableTls(this.#options);
       this.#own = undefined;
     } catch (error) {
       this.#options.log.error({ error }, 'cannot read the new certificate for connections to other brokers');
@@ -59,6 +59,20 @@ class InterBrokerTls {
   #readFileVersions(): string {
     return keyStoreVersions(this.#options.read, this.#options.disk);
   }
+}
+
+/**
+ * Reads the settings and lets OpenSSL check them. No listener does that for a node that uses TLS only to connect to the controllers.
+ * @throws KafkaError INVALID_CONFIG
+ */
+async function readUsableTls(options: InterBrokerTlsOptions): Promise<ClientTls> {
+  const tls = await readClientTls(options);
+  try {
+    checkClientTls(tls);
+  } catch (error) {
+    throw explainTlsFault(error);
+  }
+  return tls;
 }
 
 /**

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { EffectiveConfigs } from '#metadata';
-import { memoryDisk, type Network, NodeClock, NodeNetwork, silentLogger } from '#platform';
+import { memoryDisk, type Network, NodeClock, NodeNetwork, type Platform, silentLogger } from '#platform';
 import { FakeClock, FakeNetwork } from '#transport/testing.ts';
+import { loadInterBrokerTls } from './inter-broker-tls.ts';
 import { openListeners, usedListeners } from './listeners.ts';
 
 const configWith = (settings: Record<string, string>) => ({
@@ -79,6 +80,20 @@ test('a missing keystore stops only a listener that uses TLS', async () => {
   expect(warnings).toEqual([`the PLAINTEXT listener PLAINTEXT accepts no TLS: ${problem}`]);
   await expect(open('SSL')).rejects.toThrow(problem);
   await expect(open('SASL_SSL')).rejects.toThrow(problem);
+});
+
+test('a node that is only a broker refuses an unusable key for its TLS connections to the controllers', async () => {
+  const config = configWith({
+    'process.roles': 'broker',
+    'controller.listener.names': 'SSL',
+    'ssl.keystore.certificate.chain': '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----',
+    'ssl.keystore.key': '-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----',
+  });
+  const platform = { disk: memoryDisk(), log: silentLogger } as Platform;
+
+  const loading = loadInterBrokerTls(platform, config, undefined, new EffectiveConfigs(config), () => ({ host: 'localhost', port: 1 }));
+
+  await expect(loading).rejects.toThrow('the certificate or the private key is not valid');
 });
 
 test('a node that is only a broker also uses the settings of the controller listeners', () => {
