@@ -17,10 +17,10 @@ debian() {
     --keyring=/usr/share/keyrings/debian-archive-keyring.gpg "${@:3}" "$1" "$2"
 }
 
-# once STEP INPUT runs a function, unless it has succeeded with the same input.
+# once STEP INPUT runs a function, unless it has succeeded with the same code and input.
 once() {
   local mark
-  mark=$installed/.$1-$(cksum <<< "$2" | cut -d ' ' -f 1)
+  mark=$installed/.$1-$(cksum <<< "$(declare -f "$1") $2" | cut -d ' ' -f 1)
   [ -f "$mark" ] || { "$1" "$2" && touch "$mark"; }
 }
 
@@ -32,11 +32,11 @@ unpack_engine() {
   for name in ip{,6}tables{,-save,-restore}; do ln -sf xtables-nft-multi "$engine/usr/sbin/$name"; done
 }
 
-# The stand-in for node:26-bookworm-slim is Debian 12 with our Node.js. It has the packages that the Dockerfile installs in /stand-in.
-# Unlike the real image, it has no yarn, corepack, C headers or entry point.
+# The stand-in for node:26-bookworm-slim is Debian 12 with our Node.js, and the libatomic that it needs. It has the packages that the
+# Dockerfile installs in /stand-in. Unlike the real image, it has no yarn, corepack, C headers or entry point.
 # shellcheck disable=SC2016 # mmdebstrap sets these variables.
 pack_debian() {
-  debian bookworm "$installed/base/debian.tar" --variant=minbase --dpkgopt='path-exclude=/usr/share/'{doc,man,locale}'/*' \
+  debian bookworm "$installed/base/debian.tar" --variant=minbase --include=libatomic1 --dpkgopt='path-exclude=/usr/share/'{doc,man,locale}'/*' \
     --customize-hook='mkdir -p "$1/stand-in/apt/partial"' \
     --customize-hook='APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get install -qq -d -o Dir::Cache::Archives="$1/stand-in/apt" '"$1" \
     --customize-hook='cd "$1/stand-in/apt" && dpkg-scanpackages . > Packages' \

@@ -10,7 +10,7 @@ chmod 755 "$root"
 # Use a mount namespace, so that a killed mmdebstrap leaves no mount of /dev in the directory.
 unshare --mount mmdebstrap --mode=root --variant=apt --aptopt='APT::Sandbox::User "root"' \
   --keyring=/usr/share/keyrings/debian-archive-keyring.gpg \
-  --include=systemd-sysv,dbus,udev,linux-image-cloud-amd64,curl,sudo,iproute2 bookworm "$root"
+  --include=systemd-sysv,dbus,udev,linux-image-cloud-amd64,curl,sudo,iproute2,libatomic1 bookworm "$root"
 echo server > "$root/etc/hostname"
 printf '127.0.0.1 localhost server\n::1 localhost\n' > "$root/etc/hosts"
 echo '/dev/vdb /usr/local ext4 defaults' > "$root/etc/fstab"
