@@ -1,5 +1,5 @@
 /** Finds commands in a page that a user of a release cannot run, because they name something that only a clone has. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { chartUrl, imageName, type Release, testcontainersTag } from '../../packaging/release-names.ts';
 import { inlineCodeIn } from './shown-commands.ts';
@@ -36,7 +36,11 @@ function isUnpublished(word: string, before: readonly string[], release: Release
   return word === ownName && before.some((each) => takesImages.has(each)) && !isInContainer && !isOptionValue;
 }
 
+/** Names that a checkout may have, but no new clone, such as the data directory of `npm start`. */
+const ignoredNames = new Set(readFileSync(join(root, '.gitignore'), 'utf8').replaceAll('/', '').split(/\r?\n/));
+
 function isInClone(word: string): boolean {
+  if (word.split('/').some((name) => name !== '' && ignoredNames.has(name))) return false;
   return /^(\.\/|(deploy|java|packaging|python)\/)[\w@./-]+$/.test(word) && existsSync(join(root, word));
 }
 
