@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { runMain } from '#cli/testing.ts';
 import { until } from '../../support/until.ts';
 import { type ClusterUnderTest, startClusterUnderTest } from './cluster-under-test.ts';
+import { fetchGroupOffsets } from './groups/group-offsets.ts';
 import { closeGroupMember } from './node/platformatic-close.ts';
 
 /** Consumer groups of the npm clients. Three members share twelve partitions while members join and leave and a broker crashes. */
@@ -68,9 +69,9 @@ async function kafkajsMember(name: string, groupId: string, topic: string, seen:
 async function fetchCommittedOffsets(groupId: string, topic: string): Promise<number> {
   const admin = kafkaOf().admin();
   await admin.connect();
-  const [found] = await admin.fetchOffsets({ groupId, topics: [topic] });
+  const offsets = await fetchGroupOffsets(admin, groupId, topic);
   await admin.disconnect();
-  return found!.partitions.reduce((sum, { offset }) => sum + Math.max(0, Number(offset)), 0);
+  return offsets.reduce((sum, { offset }) => sum + Math.max(0, Number(offset)), 0);
 }
 
 test('G1, G2, G9: kafkajs members read all records while one leaves, one joins and a broker crashes', {

@@ -1,6 +1,7 @@
 import type kafkajs from 'kafkajs';
 import { until } from '../../../support/until.ts';
 import { findCurrentOwners, findUndeliveredValues } from './checks.ts';
+import { fetchGroupOffsets } from './group-offsets.ts';
 import type { GroupEvent } from './history.ts';
 import { MemberProcess } from './member.ts';
 import type { MemberProgram } from './programs.ts';
@@ -74,10 +75,11 @@ export class ClientGroup {
     });
   }
 
+  /** Adds the group's committed offsets to its events. */
   async look(admin: kafkajs.Admin): Promise<void> {
-    const [found] = await admin.fetchOffsets({ groupId: this.group, topics: [this.topic] });
+    const offsets = await fetchGroupOffsets(admin, this.group, this.topic);
     const at = Date.now();
-    for (const { partition, offset } of found!.partitions)
+    for (const { partition, offset } of offsets)
       if (Number(offset) >= 0) this.events.push({ type: 'committed', at, member: observerName, partition, offset: Number(offset) });
   }
 

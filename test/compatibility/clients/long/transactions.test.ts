@@ -4,6 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { KafkaClient } from '../../../support/kafka-client.ts';
 import { until } from '../../../support/until.ts';
 import { type ClusterUnderTest, startClusterUnderTest } from '../cluster-under-test.ts';
+import { fetchGroupOffsets } from '../groups/group-offsets.ts';
 import { thirdParty } from '../installed.ts';
 import type { Program } from '../programs.ts';
 import { CopierProcess } from '../transactions/copier.ts';
@@ -176,7 +177,7 @@ describe('transactions of clients in other languages', () => {
       // The copy must contain the same duplicates.
       expect(mayCopyTwice ? [...new Set(first)] : first, program.client).toEqual(mayCopyTwice ? [...new Set(inputs)] : inputs);
       for (const values of found) expect(values.toSorted(), `${program.client}: each transaction is whole`).toEqual(first);
-      const offsets = (await admin.fetchOffsets({ groupId: group, topics: [source] }))[0]!.partitions;
+      const offsets = await fetchGroupOffsets(admin, group, source);
       const ends = await Promise.all(offsets.map(({ partition }) => reader.endOffset(source, partition)));
       expect(
         offsets.map(({ offset }) => BigInt(offset)),
