@@ -1,5 +1,5 @@
 /** The checks of `broker` and `up` before they use a bucket. See docs/operating/bucket-providers.md. */
-import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -27,6 +27,27 @@ async function start(command: 'broker' | 'up', args: readonly string[], env: Nod
   onTestFinished(async () => void (await stop()));
   return Object.assign(program, { stop });
 }
+
+test('the documented commands that write a key never overwrite one', async () => {
+  const [createKey] = codeBlocksOf('docs/operating/bucket-providers.md').filter(hasShellCommands);
+  const conversions = codeBlocksOf('CHANGELOG.md').flatMap(({ code }) => code.split('\n').filter((line) => line.includes('old.key')));
+  const cases = [
+    { command: createKey!.code, old: '', file: 'bucket.key', key: /^[\da-f]{64}\n$/ },
+    { command: conversions[0]!, old: 'AAEC\n', file: 'converted.key', key: /^000102$/ },
+    { command: conversions[1]!, old: '\uFEFFab\r\n', file: 'converted.key', key: /^efbbbf6162$/ },
+  ];
+
+  for (const { command, old, file, key } of cases) {
+    const folder = mkdtempSync(join(cwd, 'keys-'));
+    writeFileSync(join(folder, 'old.key'), old);
+    await runSuccessfully('sh', ['-c', command], { cwd: folder });
+    expect(readFileSync(join(folder, file), 'utf8')).toMatch(key);
+
+    writeFileSync(join(folder, file), 'in use');
+    await expect(runSuccessfully('sh', ['-c', command], { cwd: folder })).rejects.toThrow(/exist/i);
+    expect(readFileSync(join(folder, file), 'utf8')).toBe('in use');
+  }
+});
 
 test('an encrypted backup needs its key, rejects a second cluster, and is not recreated while its disk is unmounted', async () => {
   const [createKey] = codeBlocksOf('docs/operating/bucket-providers.md').filter(hasShellCommands);
