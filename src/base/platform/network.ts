@@ -15,7 +15,8 @@ export interface Network {
   readonly connectionLimit?: number;
   /**
    * Listens on all `hosts` with the same port. Port 0 selects a free port. Skips a host if the machine does not support its address family
-   * (IPv4 or IPv6), but fails if that leaves no host.
+   * (IPv4 or IPv6), but fails if that leaves no host. `localhost` means both loopback addresses, and another name its IPv4 address if it has
+   * one.
    * @throws NetworkError EADDRINUSE, EACCES, EADDRNOTAVAIL
    */
   listen(options: { hosts: readonly string[]; port: number }, onConnection: (connection: Connection) => void): Promise<Listener>;

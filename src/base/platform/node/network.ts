@@ -2,7 +2,7 @@ import dns from 'node:dns';
 import net from 'node:net';
 import { type DnsAnswer, type HostLookup, HostLookups } from '../host-lookups.ts';
 import { type Logger, silentLogger } from '../log.ts';
-import type { Address, Connection, ConnectOptions, Listener, Network } from '../network.ts';
+import { type Address, type Connection, type ConnectOptions, type Listener, loopbackHosts, type Network } from '../network.ts';
 import { NetworkError } from '../network-errors.ts';
 import { threadPool } from '../thread-pool.ts';
 import type { ClientTls } from '../tls.ts';
@@ -46,7 +46,8 @@ export class NodeNetwork implements Network {
   }
 
   async listen(options: { hosts: readonly string[]; port: number }, onConnection: (connection: Connection) => void): Promise<Listener> {
-    const hosts = [...new Set(options.hosts)];
+    const addresses = await Promise.all(options.hosts.map((host) => this.#addressesToListenOn(host)));
+    const hosts = [...new Set(addresses.flat())];
     for (let attempt = 1; ; attempt++) {
       try {
         return await this.#listenOnce(hosts, options.port, onConnection);
@@ -63,6 +64,16 @@ export class NodeNetwork implements Network {
     const socket = openSocket(address, lookup, tls);
     if (!this.#keepsAlive) socket.unref();
     return new NodeConnection(socket, { address: { host, port }, lookup, timeoutMs, usesTls: tls !== undefined });
+  }
+
+  /**
+   * A Java client connects only to the IPv4 addresses of a name that has any, while Node.js would listen on the name's first address, which
+   * is often IPv6. So a name stands for its IPv4 address, as in Apache Kafka. `localhost` stands for both loopback addresses.
+   */
+  async #addressesToListenOn(host: string): Promise<readonly string[]> {
+    if (net.isIP(host) !== 0) return [host];
+    if (host.toLowerCase() === 'localhost') return loopbackHosts;
+    return [(await this.resolve(host)).find((address) => net.isIPv4(address)) ?? host];
   }
 
   async #listenOnce(hosts: readonly string[], port: number, onConnection: (connection: Connection) => void): Promise<Listener> {
