@@ -22,4 +22,4 @@ const server = createServer(async (request, response) => {
     response.writeHead(200, { 'content-type': 'text/event-stream' }).write(':\n\n');
   }
 });
-server.listen(Number(process.argv[2]), 'localhost', () => process.send?.('listening'));
+server.listen(Number(process.argv[2]), '127.0.0.1', () => process.send?.('listening'));
