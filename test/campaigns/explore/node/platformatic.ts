@@ -20,7 +20,8 @@ async function start(brokers: string[], handle: (input: Input, send: Send) => un
   };
   const exited = consume().then(() => 'its input has ended', String);
   const stop = async () => {
-    await inputs.close();
+    // This rejects if a commit is refused meanwhile. The consumer must close all the same, or it stays in the group for all later runs.
+    await inputs.close().catch(() => {});
     await exited;
     await consumer.close();
     await producer.close();
