@@ -47,7 +47,9 @@ describe.skipIf(!hasChromium)('the four reports on health', { timeout: 300_000 }
     await write();
     browser = await ConsoleBrowser.launch();
     page = await browser.open(brokers.url(1, '/console/overview'), { viewport: { width: 1280, height: 1000 } });
-  }, 120_000);
+    // The page still loads its files from broker 1, which the first test stops.
+    await expectAgreement([]);
+  }, 300_000);
 
   afterEach(async () => {
     for (const id of brokers.ids) if (!brokers.isRunning(id)) brokers.startBroker(id);
