@@ -201,6 +201,7 @@ final class SpringApplication implements Application, ApplicationListener<Applic
                 return;
             }
             if (container.getContainerProperties().getTopicPartitions() == null && container.getGroupId() != null) {
+                waitForJoin(container, since);
                 waitForGroup(container.getGroupId(), since);
             } else {
                 waitForFetch(container, since);
@@ -213,26 +214,39 @@ final class SpringApplication implements Application, ApplicationListener<Applic
         cluster.call("waitForGroup", "group", group, "state", "stable", "wait", wait);
     }
 
+    /** A group can be stable before a slow member has begun to join. The consumer protocol joins by a heartbeat. */
+    private void waitForJoin(MessageListenerContainer container, Stopwatch since) {
+        waitForRequest(container, Set.of("join-total", "heartbeat-total"), "join its group", since);
+    }
+
     /** Only its metrics show whether a consumer outside of a group has found its position. */
     private void waitForFetch(MessageListenerContainer container, Stopwatch since) {
-        while (!hasFetched(container)) {
+        waitForRequest(container, Set.of("fetch-total"), "fetch", since);
+    }
+
+    /** Waits until each consumer of a container has counted a request, unless none of its topics exists. */
+    private void waitForRequest(
+            MessageListenerContainer container, Set<String> counters, String verb, Stopwatch since) {
+        while (!hasCounted(container, counters)) {
             if (since.millisLeftOf(LOOKUP_TIMEOUT) == 0
                     && topicsOf(container).noneMatch(cluster.topicContents()::containsKey)) {
                 return;
             }
             if (since.millisLeftOf(TestCluster.TIMEOUT) == 0) {
-                throw new ClusterTimeoutException("Listener " + container.getListenerId() + " does not fetch.");
+                throw new ClusterTimeoutException("Listener " + container.getListenerId() + " does not " + verb + ".");
             }
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
     }
 
-    private static boolean hasFetched(MessageListenerContainer container) {
-        var totals = container.metrics().values().stream()
-                .flatMap(metrics -> metrics.values().stream())
-                .filter(metric -> metric.metricName().name().equals("fetch-total"))
-                .map(metric -> (Double) metric.metricValue());
-        return totals.min(Double::compare).orElse(0.0) > 0;
+    private static boolean hasCounted(MessageListenerContainer container, Set<String> counters) {
+        var consumers = container.metrics().values();
+        return !consumers.isEmpty()
+                && consumers.stream()
+                        .allMatch(metrics -> metrics.values().stream()
+                                .anyMatch(metric ->
+                                        counters.contains(metric.metricName().name())
+                                                && (Double) metric.metricValue() > 0));
     }
 
     @Override
