@@ -50,7 +50,7 @@ export interface Observation {
   readonly readers: number;
   /** Whether the services commit their offsets right after processing records. If so, a commit shows that they are done. */
   readonly commitsPromptly: boolean;
-  /** How long the test went on after its last wait and the last delivery. It may have polled for work that causes no request. */
+  /** How long the test went on after the last delivery and after its last wait could end. It may have polled for work without requests. */
   readonly silentMs: number;
   /** The time until the services first fetched or wrote, and the rest of the test's time. */
   readonly startMs: number;

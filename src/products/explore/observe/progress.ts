@@ -27,9 +27,9 @@ export class Progress {
   readonly #scripts = new Set<Promise<void>>();
   /**
    * Monotonic times. `started`: of the services. `changed`: the test produced a record, or a script began or ended. `polled`: a wait of the
-   * test asked whether it may end. `waited`: it got permission.
+   * test asked whether it may end. `waited`: it got permission. `idle`: it could have got it, if the machine had not been busy.
    */
-  readonly #at: Record<'started' | 'changed' | 'polled' | 'waited', number>;
+  readonly #at: Record<'started' | 'changed' | 'polled' | 'waited' | 'idle', number>;
 
   constructor(
     parts: ResetParts,
@@ -46,7 +46,7 @@ export class Progress {
     this.quietMs = Math.max(times.quietMs, Math.min(2 * (baseline?.trace.reactionMs ?? 0), times.settleMs));
     this.#silenceMs = fault !== undefined && baseline!.silentMs > times.quietMs ? 3 * baseline!.silentMs : 0;
     this.patienceMs = Math.max(times.patienceMs[isQuick ? 'quick' : 'full'], 2 * (baseline?.workMs ?? 0)) + this.#silenceMs;
-    this.#at = { started: trace.now, changed: trace.now, polled: 0, waited: 0 };
+    this.#at = { started: trace.now, changed: trace.now, polled: 0, waited: 0, idle: 0 };
   }
 
   /** How long the services may take to start, or to join their groups again. */
@@ -75,7 +75,7 @@ export class Progress {
 
   /** See `Observation.silentMs`. */
   get silentMs(): number {
-    return this.#trace.now - Math.max(this.#at.waited, this.#at.changed, this.#trace.deliveredAt);
+    return this.#trace.now - Math.max(this.#at.idle, this.#at.changed, this.#trace.deliveredAt);
   }
 
   /** True if the fault ended long ago, but the test has neither finished nor called a wait of the cluster. */
@@ -119,8 +119,10 @@ export class Progress {
     // Ignore a partition that nobody fetches yet, because the test may start its service later.
     const hasCaughtUp = !this.findBehind().some((partition) => this.#trace.fetched.has(partition));
     const isSettled = !this.isPlaying && hasCaughtUp && (await this.#isIdle(Math.max(this.quietMs, this.#silenceMs))) && !this.isPlaying;
-    if (isSettled) this.#at.waited = this.#trace.now;
-    return isSettled;
+    if (!isSettled) return false;
+    this.#at.waited = this.#trace.now;
+    this.#at.idle = Math.min(this.#trace.now, this.#trace.activeAt + this.quietMs);
+    return true;
   }
 
   /** Whether a wait in a run with a fault has timed out. The time of the fault and of a start does not count. */
