@@ -32,7 +32,7 @@ test.each([
   ['16 bytes as hex', key.toString('hex', 16)],
   ['a password', 'correct horse battery staple, and a few more words'],
 ])('a key file with %s is rejected, and the error says how to create a valid key file', async (_, content) => {
-  await expect(keyIn(content)).rejects.toThrow(/^KAFKA_LITE_BUCKET_KEY_FILE=.*openssl rand -hex 32/);
+  await expect(keyIn(content)).rejects.toThrow(/^KAFKA_LITE_BUCKET_KEY_FILE=.*\(set -C; openssl rand -hex 32 > NEW_FILE\)/);
 });
 
 test('--bucket overrides its environment variable, and either the flag or the variable is required', async () => {

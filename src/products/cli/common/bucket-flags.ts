@@ -104,7 +104,7 @@ export function explainBucketError(error: unknown): unknown {
 /** @param source the flag or variable with the path @throws UsageError */
 export async function readKey(path: string, source: string): Promise<Buffer> {
   const { decodeBucketKey, minKeyBytes } = await import('#bucket');
-  const fix = `Create a key with: openssl rand -hex ${minKeyBytes} > FILE. Keep a copy elsewhere, because a restore needs it`;
+  const fix = `Create a key with: (set -C; openssl rand -hex ${minKeyBytes} > NEW_FILE). Keep a copy elsewhere, because a restore needs it`;
   try {
     const key = decodeBucketKey(new NodeDisk().readFile(path));
     if (key !== undefined) return key;
