@@ -46,6 +46,5 @@ export interface Endpoint {
   readonly port: number;
 }
 
-export const loopbackHosts: readonly string[] = ['127.0.0.1', '::1'];
 export const defaultAdvertisedHost = 'localhost';
 export const defaultListenerName = 'PLAINTEXT';

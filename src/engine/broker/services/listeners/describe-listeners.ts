@@ -1,5 +1,5 @@
-import { formatAddress } from '#platform';
-import { type BrokerConfig, defaultListenerName, type Endpoint, loopbackHosts } from '../../config/broker-config.ts';
+import { formatAddress, loopbackHosts } from '#platform';
+import { type BrokerConfig, defaultListenerName, type Endpoint } from '../../config/broker-config.ts';
 
 /** Adds node.id, listeners, log.dirs and the peers to the broker configs, so that DescribeConfigs returns them as in Kafka. */
 export function describeListeners(

@@ -1,8 +1,9 @@
 import { type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
+import { loopbackHosts } from '#platform';
 import { KafkaError } from '#protocol';
 import { splitList } from '#text';
 import { KafkaServer, type KafkaServerOptions, type ListenerSecurity, smallLoginFrameBytes, usesTls } from '#transport';
-import { type BrokerConfig, defaultAdvertisedHost, defaultListenerName, type Endpoint, loopbackHosts } from '../../config/broker-config.ts';
+import { type BrokerConfig, defaultAdvertisedHost, defaultListenerName, type Endpoint } from '../../config/broker-config.ts';
 import { rolesOf } from '../../config/roles.ts';
 import { readConnectionLimits } from '../../config/settings.ts';
 import { identifiesClients, ListenerCertificates, type ListenerCertificatesOptions } from './listener-certificates.ts';
