@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import type { Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { runInProcess } from '#cli/testing-in-process.ts';
 import { createClient, type KafkaHttp } from '#http/client/index.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
@@ -48,7 +48,7 @@ describe.skipIf(!hasChromium)('the four reports on health', { timeout: 300_000 }
     browser = await ConsoleBrowser.launch();
     page = await browser.open(brokers.url(1, '/console/overview'), { viewport: { width: 1280, height: 1000 } });
     // The page still loads its files from broker 1, which the first test stops.
-    await expectAgreement([]);
+    await vi.waitFor(async () => expect(await readConsole()).toEqual([]), eventually);
   }, 300_000);
 
   afterEach(async () => {
