@@ -43,7 +43,7 @@ import { FirstBatches } from '../producers/first-batches.ts';
 import { forgetEvictedRecords } from '../read/file-batches.ts';
 import { ReadAhead } from '../read/read-ahead.ts';
 import { TailCache } from '../read/tail-cache.ts';
-import { inspectJournal, outdatedJournal } from '../recovery/inspect-journal.ts';
+import { inspectJournal, journalAboveGap, outdatedJournal } from '../recovery/inspect-journal.ts';
 import { LastRun } from '../recovery/last-run.ts';
 import { defaultQuarantineBytes, journalOwner, Quarantine } from '../recovery/quarantine.ts';
 import type { RecoveredLog } from '../recovery/recover-log.ts';
@@ -685,9 +685,17 @@ export class LogDirectory {
     await loader.syncTopicIds();
     const logs = this.partitions();
     this.monitor.measureFreeSpace();
-    const quarantineOutdated = (journalFile: string, logName: string) =>
-      repairs.carryOut(journalOwner, [outdatedJournal(journalFile, logName)]);
-    await restoreFromJournal({ disk, clock, logger, directory: path, logs, failed: this.failedPartitions(), quarantineOutdated });
+    await restoreFromJournal({
+      disk,
+      clock,
+      logger,
+      directory: path,
+      logs,
+      failed: this.failedPartitions(),
+      quarantineOutdated: (file, logName) => repairs.carryOut(journalOwner, [outdatedJournal(file, logName)]),
+      quarantineAboveGap: (file, log) => repairs.carryOut(log, [journalAboveGap(file, log.name)]),
+      hasLostRecords: (logName) => lastRun.isLost(logName),
+    });
     await clock.scheduler.forEach(logs, (log) => loader.restoreHighWatermark(log));
     if (await loader.saveRecovered()) await this.#lastRun.finishRecovery();
     // Keep the disk failure marker while any log is unreadable, because the next start may still have to rewrite the records of that log.

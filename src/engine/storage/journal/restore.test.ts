@@ -106,6 +106,57 @@ test('a power failure during the restart after a kill loses no records', async (
   });
 });
 
+test.each([false, true])(
+  'records behind a lost end of the log are quarantined, despite a power failure (unreadable before: %s)',
+  async (wasUnreadable) => {
+    await sweepDiskSteps(1, async (runPartly) => {
+      const world = startWorld();
+      await (await journaledLog(world)).directory.close();
+      const log = (await openDirectory(world)).partition('orders', 0)!;
+      for (const text of ['second', 'third']) await produce(log, text);
+      world.disk = world.disk.crash('strict');
+      if (wasUnreadable) {
+        world.disk.failNext('open', 'EACCES', { path: 'orders-0/0', times: 100 });
+        await openDirectory({ ...world });
+        world.disk.clearFailures();
+        world.disk = world.disk.crash('strict');
+      }
+      const file = world.disk.open('/data/orders-0/00000000000000000000.log', 'write');
+      file.truncate(file.size - 2);
+      await file.sync();
+      await runPartly(world.disk, openDirectory({ ...world }));
+
+      expect(await contentAfterPowerFailure(world)).toEqual([]);
+      world.disk = world.disk.crash('strict');
+      const quarantined = world.disk.files().filter(({ path }) => /orders-0\..*-stray\/.*\.log\./.test(path));
+      expect(quarantined.map(({ path }) => world.disk.contentOf(path).toString('latin1'))).toContainEqual(
+        expect.stringMatching(/second.*third/s),
+      );
+    });
+  },
+);
+
+test('records behind an unflushed gap were never acknowledged, so they are not reported as a loss', async () => {
+  const world = startWorld();
+  let isHanging = false;
+  delaySyncs(world, 'orders-0/00000000000000000000.log', async () => (isHanging ? never() : undefined));
+  const { directory, log } = await journaledLog(world);
+  const other = await directory.createPartition('orders', 1, topicId);
+  await produceAndSync(other, 'first');
+  isHanging = true;
+  log.append(batchOf(['too large for the journal'.repeat(2_000)]), producer);
+  void log.flush();
+  await Promise.resolve();
+  log.append(batchOf(['behind the gap']), producer);
+  await produce(other, 'commits the journal');
+  world.disk = world.disk.crash('strict');
+  expect(world.disk.contentOf('/data/journal.0').includes('behind the gap')).toBe(true);
+
+  const { quarantine, lostPartitions } = await openDirectory(world);
+
+  expect([quarantine.items, lostPartitions]).toEqual([[], []]);
+});
+
 test('after DeleteRecords in the middle of a batch, a power failure does not lose the rest of the batch', async () => {
   const world = startWorld();
   const { log } = await journaledLog(world);

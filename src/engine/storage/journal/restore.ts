@@ -1,6 +1,7 @@
 import { type Clock, type Disk, DiskError, type Logger } from '#platform';
 import { batchesIn } from '#protocol';
-import { LogDirectoryError, NoSpaceError } from '../format/errors.ts';
+import { fsync, LogDirectoryError, NoSpaceError } from '../format/errors.ts';
+import { temporarySuffix } from '../format/file-names.ts';
 import { ownFiles } from '../format/own-files.ts';
 import type { JournalEntry } from './frame.ts';
 import { JoinedAppends } from './joined-appends.ts';
@@ -10,6 +11,7 @@ import { readJournal, removeJournal, shrinkJournal } from './read-journal.ts';
 /** A log that the journal can restore. The log has been recovered from its own files, but the journal may contain more of its records. */
 export interface RestorableLog {
   readonly name: string;
+  readonly topic: string;
   readonly topicId: string;
   readonly partition: number;
   readonly logEndOffset: bigint;
@@ -29,6 +31,10 @@ export interface RestoreOptions {
   readonly directory: string;
   /** Quarantines a journal file whose records can no longer be appended to the log `logName`. */
   readonly quarantineOutdated: (path: string, logName: string) => Promise<void>;
+  /** Quarantines a file with the batches that the journal has above a gap at the end of `log`. */
+  readonly quarantineAboveGap: (path: string, log: RestorableLog) => Promise<void>;
+  /** Whether recovery has found that acknowledged records may be missing in the log `logName`. */
+  readonly hasLostRecords: (logName: string) => boolean;
   /** All logs of the data directory, after their recovery. */
   readonly logs: readonly RestorableLog[];
   /** Logs that could not be read, for example because their directory is not accessible. Their entries are kept for a later start. */
@@ -58,6 +64,12 @@ export async function restoreFromJournal(options: RestoreOptions): Promise<void>
       // Fsync every log that has records in the journal, even if nothing was restored. The records in its log files may be only in the page
       // cache.
       await clock.scheduler.forEach(restorations.values(), ({ log }) => log.syncFiles(), { parallel: 64 });
+      for (const { log, aboveGap } of restorations.values()) {
+        if (aboveGap === undefined) continue;
+        const file = disk.open(aboveGap, 'write');
+        await fsync(aboveGap, () => file.sync()).finally(() => file.close());
+        await options.quarantineAboveGap(aboveGap, log);
+      }
       await keepEntriesOf(failed, { disk, directory, entries: readEntries(options), isRestored: (entry) => recovered.has(keyOf(entry)) });
       const outdated = [...restorations.values()].find(({ isOutdated }) => isOutdated);
       if (outdated) for (const path of await shrinkJournal(disk, directory)) await options.quarantineOutdated(path, outdated.log.name);
@@ -108,6 +120,8 @@ interface Restoration {
   /** Log end offset and last leader epoch, including the batches that wait in {@link JoinedAppends}. */
   end: bigint;
   lastEpoch: number;
+  /** Path of a temporary file with the batches that cannot be appended, because the log has lost the records before them. */
+  aboveGap?: string;
 }
 
 /**
@@ -147,7 +161,7 @@ async function restoreRecords(options: RestoreOptions, restorations: ReadonlyMap
     const restoration = restorations.get(keyOf(entry));
     if (!restoration) continue;
     if (entry.records.length === 0) restoration.truncatedTo.shift();
-    else restoreEntry(restoration, entry, appends);
+    else restoreEntry(options, restoration, entry, appends);
     if (appends.isFull) await appends.flush();
   }
   await appends.flush();
@@ -158,22 +172,42 @@ async function restoreRecords(options: RestoreOptions, restorations: ReadonlyMap
   }
 }
 
-function restoreEntry(restoration: Restoration, { from, to, records }: JournalEntry, appends: JoinedAppends): void {
+function restoreEntry(
+  options: RestoreOptions,
+  restoration: Restoration,
+  { from, to, records }: JournalEntry,
+  appends: JoinedAppends,
+): void {
   const { log, truncatedTo, isOutdated, end } = restoration;
-  // Also skip an entry that starts above the log end offset. The records in between are in neither the log nor the journal, so they were
-  // never acknowledged.
-  if (isOutdated || to <= end || from > end) return;
+  if (isOutdated || to <= end) return;
   const upTo = truncatedTo[0] ?? to;
   const missing = [...batchesIn(records)].filter(({ baseOffset }) => baseOffset >= end && baseOffset < upTo);
   const [first, last] = [missing[0], missing.at(-1)];
   if (!first || !last) return;
+  const batches = records.subarray(first.position, last.position + last.sizeInBytes);
+  if (from > end) {
+    // Unless the log has lost them, the records of the gap never reached the disk. Then neither they nor later ones were acknowledged.
+    if (options.hasLostRecords(log.name)) keepAboveGap(options, restoration, batches);
+    return;
+  }
   if (first.partitionLeaderEpoch < restoration.lastEpoch) {
     restoration.isOutdated = true;
     return;
   }
-  appends.add(log, records.subarray(first.position, last.position + last.sizeInBytes));
+  appends.add(log, batches);
   restoration.end = last.lastOffset + 1n;
   restoration.lastEpoch = last.partitionLeaderEpoch;
+}
+
+function keepAboveGap({ disk, directory }: RestoreOptions, restoration: Restoration, batches: Buffer): void {
+  const mode = restoration.aboveGap === undefined ? 'create' : 'write';
+  restoration.aboveGap ??= `${directory}/${keyOf(restoration.log)}.log${temporarySuffix}`;
+  const file = disk.open(restoration.aboveGap, mode);
+  try {
+    file.write([batches], file.size);
+  } finally {
+    file.close();
+  }
 }
 
 function keyOf({ topicId, partition }: JournaledPartition): string {

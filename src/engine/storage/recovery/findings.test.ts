@@ -123,6 +123,21 @@ const cases: Record<FindingKind, Case> = {
     quarantined: { 'journal.0': 9 * frameBytes },
     needsStart: true,
   },
+  journalAboveGap: {
+    after: 'shutdown',
+    async change(s) {
+      const log = (await openDirectory(s.world, { journalFileBytes: 1024 * 1024 })).partition('orders', 0)!;
+      for (const offset of [6, 7]) {
+        log.appendAsFollower(batchAt(offset));
+        await log.flush();
+      }
+      s.world.disk = s.disk.crash('strict');
+      s.write(4, batchAt(4), batchAt(5).subarray(0, 65));
+    },
+    offsets: [0, 1, 2, 3, 4],
+    quarantined: { [topicId]: Buffer.concat([batchAt(6), batchAt(7)]) },
+    needsStart: true,
+  },
   interruptedCreation: {
     after: 'kill',
     change: (s) => writeFile(s.world, `/data/new-0/${segment(0)}`, Buffer.alloc(0)),
@@ -257,8 +272,8 @@ test.each(Object.entries(cases) as [FindingKind, Case][])(
   async (kind, expected) => {
     const { action, mayLoseRecords = false } = findingRows[kind];
     const stopped = await new Stopped(expected.topic ?? 'orders').create(expected.after);
-    const { world, disk } = stopped;
     await expected.change(stopped);
+    const { world, disk } = stopped;
     const snapshot = () => new Map(disk.files().map(({ path }) => [path, Buffer.from(disk.contentOf(path))]));
     const before = snapshot();
     const reported = recordFindings(world);

@@ -64,6 +64,12 @@ const rows = {
     action: 'quarantine',
     mayLoseRecords: true,
   },
+  journalAboveGap: {
+    found: 'the journal has records above the end of a log that may have lost records',
+    means: 'they may have been acknowledged, but the records before them are missing',
+    action: 'quarantine',
+    mayLoseRecords: true,
+  },
 
   // Interrupted changes
   interruptedCreation: {

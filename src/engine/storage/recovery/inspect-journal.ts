@@ -112,6 +112,11 @@ export function outdatedJournal(path: string, logName: string): Finding {
   return { kind: 'outdatedJournal', path, detail: `${path} may have records that cannot be restored into ${logName}`, files: [path] };
 }
 
+/** Creates the finding for a file with the batches that the journal has above a gap at the end of a log. */
+export function journalAboveGap(path: string, logName: string): Finding {
+  return { kind: 'journalAboveGap', path, detail: `the journal has records that do not continue ${logName}`, files: [path] };
+}
+
 /**
  * Classifies unusable journal frames as a torn write or as corruption. Two or more unusable frames mean corruption, because a crash can
  * tear only the last frame.

@@ -127,6 +127,11 @@ export class LastRun {
     await this.#store(this.#marker, markRunning);
   }
 
+  /** Whether {@link markLost} has noted this partition directory since the last registration. */
+  isLost(name: string): boolean {
+    return this.#lost.has(name);
+  }
+
   /** Durably notes that partitions may lack acknowledged records. At the next registration, these replicas leave the ISR and the ELR. */
   async markLost(names: readonly string[]): Promise<void> {
     const { disk, path } = this.#options;

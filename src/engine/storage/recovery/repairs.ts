@@ -92,7 +92,7 @@ export class Repairs {
     // The disk has no space for the quarantine copy.
     // - The end of a partition's log may hold acknowledged records. Keep those bytes and throw, so that the next start tries again.
     // - Any other bytes are removed without a copy, so that recovery can continue on a full disk.
-    if (kind === 'shortenedLog' || kind === 'damagedEnd')
+    if (kind === 'shortenedLog' || kind === 'damagedEnd' || kind === 'journalAboveGap')
       throw new DiskError('ENOSPC', path, `the disk has no space to set aside the end of ${path}`);
     logger.error({ finding: kind, file: path }, 'the disk is full: removing bytes that cannot be used, without setting them aside');
   }
