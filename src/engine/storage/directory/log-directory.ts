@@ -693,7 +693,7 @@ export class LogDirectory {
       logs,
       failed: this.failedPartitions(),
       quarantineOutdated: (file, logName) => repairs.carryOut(journalOwner, [outdatedJournal(file, logName)]),
-      quarantineAboveGap: (file, log) => repairs.carryOut(log, [journalAboveGap(file, log.name)]),
+      quarantineAboveGap: (file, log) => repairs.carryOut(log, [journalAboveGap(file, log)]),
       hasLostRecords: (logName) => lastRun.isLost(logName),
     });
     await clock.scheduler.forEach(logs, (log) => loader.restoreHighWatermark(log));

@@ -137,6 +137,7 @@ const cases: Record<FindingKind, Case> = {
     offsets: [0, 1, 2, 3, 4],
     quarantined: { [topicId]: Buffer.concat([batchAt(6), batchAt(7)]) },
     needsStart: true,
+    also: ({ quarantine }) => expect(quarantine.items.at(-1)).toMatchObject({ partition: 'orders-0', keptFor: topicId, isLoss: true }),
   },
   interruptedCreation: {
     after: 'kill',
@@ -427,6 +428,18 @@ test('without a cleaner checkpoint, recovery reports an offset gap before the la
   const log = (await openDirectory(stopped.world)).partition('orders', 0)!;
 
   expect([reported, (await contentOf(log)).at(-1)]).toEqual([['missingOffsets'], '8:8']);
+});
+
+test.each([2, 3, 257])('the journal corrects the base offset %i of the last batch in the log file, which should be 1', async (offset) => {
+  const stopped = await new Stopped('orders').create('journal');
+  const damaged = batchAt(1);
+  damaged.writeBigInt64BE(BigInt(offset));
+  stopped.write(0, batchAt(0), damaged);
+
+  const directory = await openDirectory(stopped.world);
+
+  expect(await contentOf(directory.partition('orders', 0)!)).toEqual([...all, 6, 7, 8, 9].map((each) => `${each}:${each}`));
+  expect(reportsLoss(directory)).toBe(false);
 });
 
 test('on a full disk, a torn write is removed, but bytes that may have been acknowledged stay until there is space', async () => {

@@ -259,6 +259,8 @@ export interface Finding {
   readonly tail?: ByteRange;
   /** A partition directory to which the action applies. */
   readonly directory?: string;
+  /** The topic id, if the files have intact records that may exist on no other disk. The limit of the quarantine then spares them. */
+  readonly keptFor?: string;
   /** Whether the missing offsets are now tracked as a damaged range. Repairing that range resolves the finding. */
   readonly isDamagedRange?: boolean;
   /** A log file to rename after the action of this finding was applied. */

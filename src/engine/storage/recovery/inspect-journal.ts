@@ -5,6 +5,7 @@ import { partitionDirectoryName } from '../format/file-names.ts';
 import { blockBytes, entriesOf, frameHeaderBytes, type JournalEntry, readFrameHeader, roundUpToBlocks } from '../journal/frame.ts';
 import { type JournaledPartition, readKeptEntries } from '../journal/kept-entries.ts';
 import { openJournalFiles, readFrames } from '../journal/read-journal.ts';
+import type { RestorableLog } from '../journal/restore.ts';
 import type { Finding } from './findings.ts';
 
 const sectorBytes = 512;
@@ -113,8 +114,9 @@ export function outdatedJournal(path: string, logName: string): Finding {
 }
 
 /** Creates the finding for a file with the batches that the journal has above a gap at the end of a log. */
-export function journalAboveGap(path: string, logName: string): Finding {
-  return { kind: 'journalAboveGap', path, detail: `the journal has records that do not continue ${logName}`, files: [path] };
+export function journalAboveGap(path: string, { name, topicId, logEndOffset }: RestorableLog): Finding {
+  const detail = `${name} ends at offset ${logEndOffset}, and the journal has only later records`;
+  return { kind: 'journalAboveGap', path, detail, files: [path], keptFor: topicId };
 }
 
 /**

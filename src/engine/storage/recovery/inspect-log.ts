@@ -312,19 +312,21 @@ class Inspection {
    * @param previousEnd offset after the previous batch
    */
   #scan(index: number, file: DiskFile, previousEnd: bigint): ScanResult {
-    const { isStrict, recoveryPoint = 0n, now } = this.#evidence;
+    const { isStrict, recoveryPoint = 0n, now, ending, isInJournal } = this.#evidence;
     const segment = this.#segments[index]!;
     const next = this.#segments[index + 1]?.baseOffset;
     const to = file.size;
     // Check the base offset of a batch that follows an offset gap, because the CRC does not cover the base offset. The next batch, the next
-    // segment or the recovery point must confirm it.
+    // segment or the recovery point must confirm it. The last batch is wrong if the recovery point or the journal has the offsets before it.
     const checkGap: ScanOptions['checkGap'] = (batch, { startOffset, position }) => {
       const end = position + batch.sizeInBytes;
       const nextBatch = end < to ? baseOffsetAt(file.readNow(end, Math.min(recordBatchHeaderSize, to - end)), 0) : undefined;
       const overlap = describeOverlap(batch, startOffset, nextBatch ?? next);
       if (overlap !== undefined) return overlap;
       const endsElsewhere = next === undefined && end === to && batch.recordCount > batch.lastOffsetDelta && !this.#wasCompacted;
-      if (endsElsewhere && this.#isLastFlushedBatch(file, position, startOffset))
+      const isJournaled =
+        (nextBatch ?? next) === undefined && ending === 'crash' && startOffset >= recoveryPoint && isInJournal(startOffset);
+      if (isJournaled || (endsElsewhere && this.#isLastFlushedBatch(file, position, startOffset)))
         return `a batch with base offset ${batch.baseOffset}, expected ${startOffset}`;
       if ((nextBatch ?? next ?? recoveryPoint) > batch.lastOffset) this.#isSparse = true;
       else this.#gaps.push({ from: startOffset, to: batch.baseOffset, previous: segment });

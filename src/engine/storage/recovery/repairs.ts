@@ -70,7 +70,7 @@ export class Repairs {
     return new CorruptLogError(path, message);
   }
 
-  async #quarantine(owner: Owner, { kind, path, detail, files = [], tail, directory }: Finding): Promise<void> {
+  async #quarantine(owner: Owner, { kind, path, detail, files = [], tail, directory, keptFor }: Finding): Promise<void> {
     const { disk, logger, quarantine } = this.#options;
     const reason = `${detail}: ${findingRows[kind].means}`;
     if (directory !== undefined) {
@@ -84,6 +84,7 @@ export class Repairs {
       files: files.filter((file) => disk.stat(file)!.size > 0),
       ranges: tail && !(await isAllZeros(disk, tail)) ? [tail] : [],
       isLoss: findingRows[kind].mayLoseRecords === true,
+      ...(keptFor !== undefined && { keptFor }),
     };
     const isEmpty = content.files.length + content.ranges.length === 0;
     // If a log has lost its end (`shortenedLog`), there may be no bytes to quarantine. Create a quarantine directory anyway, with only the
@@ -92,7 +93,7 @@ export class Repairs {
     // The disk has no space for the quarantine copy.
     // - The end of a partition's log may hold acknowledged records. Keep those bytes and throw, so that the next start tries again.
     // - Any other bytes are removed without a copy, so that recovery can continue on a full disk.
-    if (kind === 'shortenedLog' || kind === 'damagedEnd' || kind === 'journalAboveGap')
+    if (kind === 'shortenedLog' || kind === 'damagedEnd' || keptFor !== undefined)
       throw new DiskError('ENOSPC', path, `the disk has no space to set aside the end of ${path}`);
     logger.error({ finding: kind, file: path }, 'the disk is full: removing bytes that cannot be used, without setting them aside');
   }
