@@ -151,9 +151,9 @@ export class Stage {
   #consume({ group, client, situation }: StagedGroup, more: Record<string, string> = {}): () => void {
     const { recordMs = 0, fault = ['hang', -1] } = situation;
     const id = this.#consumers.push({ group: more['group.id'] ?? group, cutOffUntil: Number.NEGATIVE_INFINITY }) - 1;
-    // By default, a hung consumer leaves its group after five minutes. A run on a busy machine takes longer.
-    const staying = situation.fault?.[0] === 'hang' && { 'max.poll.interval.ms': '900000' };
-    const settings = Object.entries({ 'group.id': group, 'auto.offset.reset': 'earliest', ...staying, ...situation.settings, ...more });
+    // The campaign can outlast the default max.poll.interval.ms of five minutes, after which a hung consumer would leave its group.
+    const maxPoll = situation.fault?.[0] === 'hang' && { 'max.poll.interval.ms': '900000' };
+    const settings = Object.entries({ 'group.id': group, 'auto.offset.reset': 'earliest', ...maxPoll, ...situation.settings, ...more });
     const start = () => {
       const child = this.#processOf(client, fault[0] === 'exit' ? group : client);
       child.stdin!.write(`${[id, group, recordMs, ...fault, ...settings.map((pair) => pair.join('='))].join(' ')}\n`);
