@@ -1,4 +1,5 @@
 /** Tests of the documented HTTP API while brokers are down or restart. */
+import { setTimeout as pause } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { afterEach, expect, test } from 'vitest';
 import { Cluster, eventually } from './cluster.ts';
@@ -30,6 +31,30 @@ test('no message is lost when brokers restart after a clean shutdown or after ki
       expect(await cluster.post(2, '/produce', { topic: 'test', partition, message: 'more' })).toEqual(offset(round + 1));
     }
   }
+});
+
+test.skipIf(process.platform === 'win32')('a slow broker gets its partition, if create-topic follows its "running" line', async () => {
+  cluster = await Cluster.plan(3);
+  await Promise.all([cluster.startBroker(1), cluster.startBroker(3)]);
+  await cluster.untilReady([1, 3]);
+  // The controller waits for missing brokers only just after its election. This request ends that time.
+  await cluster.post(1, '/create-topic', { topic: 'early', partitions: 1 });
+
+  const running = cluster.startBroker(2);
+  const slow = cluster.brokers.get(2)!;
+  const freeze = async (ms: number) => {
+    slow.signal('SIGSTOP');
+    await pause(ms);
+    slow.signal('SIGCONT');
+  };
+  await slow.untilError('the metadata log has a new leader');
+  // After this time, a broker no longer waits for missing peers.
+  await freeze(1_500);
+  await running;
+  await Promise.all([freeze(500), cluster.post(1, '/create-topic', { topic: 'test', partitions: 3 })]);
+
+  const owners = JSON.parse((await cluster.get(1, '/metadata')).body).topic_partitions.test;
+  expect(owners).toEqual(cluster.ids.map((id, partition) => ({ partition, broker: cluster.address(id) })));
 });
 
 test('a broker that is down during create-topic knows the topic after its restart', async () => {

@@ -51,8 +51,11 @@ import type { BrokerSettings } from './options.ts';
 import { hasSecureListener } from './security-choice.ts';
 import { createRejectionListener } from './unhandled-errors.ts';
 
-/** How long to wait for the broker to become ready before "Broker 1 running on :8080" is printed anyway. */
+/** How long to wait for other brokers before "Broker 1 running on :8080" is printed anyway. */
 const readinessTimeoutMs = 1500;
+
+/** How much longer that line waits for a broker that has found the others, and is only slow. */
+const joinTimeoutMs = 10_000;
 
 /** How long the members of an open cluster may need to send a rejoin request to a broker that has come back with an empty disk. */
 const rejoinRequestWaitMs = 4_000;
@@ -206,6 +209,8 @@ export function serveBroker(
             });
             if (!ready) return;
           }
+          // A topic that is created before this broker has joined gets no partition here.
+          if (!ready) ready = await broker.status.whenJoined(platform.clock, joinTimeoutMs);
           if (ready) await securing;
           // Print nothing if `up` started this broker, because `up` prints a single message when all of its brokers are ready.
           if (supervisor !== undefined || isAnnounced || broker.status.state === 'stopping') return;

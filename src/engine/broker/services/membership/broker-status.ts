@@ -131,12 +131,19 @@ export class BrokerStatus {
     return (await this.whenReady(clock, timeoutMs)) || (this.#isAboutToFound && this.whenReady(clock, formationGraceMs + timeoutMs));
   }
 
-  /** Waits until this broker can serve requests. Returns false after a timeout, or if the broker is stopping. */
-  async whenReady(clock: Clock, timeoutMs: number): Promise<boolean> {
+  /** Like {@link whenReady}, but returns false as soon as this broker lacks more than time: other brokers, or a disk that accepts writes. */
+  whenJoined(clock: Clock, timeoutMs: number): Promise<boolean> {
+    const { raft, disk } = this.#options;
+    const lacksPeers = () => raft.leader.leaderId === -1 && raft.unreachablePeers.size > 0;
+    return this.whenReady(clock, timeoutMs, () => lacksPeers() || disk.wantsFence || this.isRetired);
+  }
+
+  /** Waits until this broker can serve requests. Returns false after a timeout, if the broker is stopping, or if `givesUp` says so. */
+  async whenReady(clock: Clock, timeoutMs: number, givesUp = () => false): Promise<boolean> {
     const deadline = clock.monotonic() + timeoutMs;
     while (!this.readiness().ready) {
       const left = deadline - clock.monotonic();
-      if (left <= 0 || this.#options.isStopping()) return false;
+      if (left <= 0 || this.#options.isStopping() || givesUp()) return false;
       await sleep(clock, Math.min(5, left));
     }
     return true;
