@@ -12,8 +12,8 @@ export const describeGroupHistory = defineApi({
   listeners: ['broker'],
   request: {
     /**
-     * The groups to describe. Null selects all groups with unconsumed records. Other brokers copy the histories of these groups, to be
-     * ready for a coordinator failover.
+     * The groups to describe. Null selects all groups with unconsumed records or repeated rebalances. Other brokers copy the histories of
+     * these groups, to be ready for a coordinator failover.
      */
     groupIds: array(string('groupId'), { unique: true, nullable: '0+' }),
     /** How many of the newest samples to return. */

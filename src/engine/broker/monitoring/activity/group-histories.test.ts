@@ -268,13 +268,34 @@ test('a partition does not count as stuck when its group grows, or when a member
 test('a new coordinator continues the lag diagnosis with the group history that it copied from the previous coordinator', () => {
   const coordinator = new Coordinator();
   coordinator.sample(5, { fetches: [away] });
-  const copies = coordinator.histories.groupsThatWait().map((groupId) => coordinator.histories.describe(groupId, 0)!);
+  const copies = coordinator.histories.groupsToCopy().map((groupId) => coordinator.histories.describe(groupId, 0)!);
 
   coordinator.histories = new GroupHistories({ monotonic: () => coordinator.now });
   coordinator.histories.storeCopies(1, copies);
 
   expect(coordinator.histories.describe('billing', 0)).toEqual(copies[0]);
   expect(coordinator.sample(1, { leaderEpoch: 1 })).toEqual(['slow-or-hung']);
+});
+
+test('a new coordinator knows the repeated rebalances of a group that has read everything', () => {
+  const coordinator = new Coordinator();
+  const rebalanceAndSample = (count: number) => {
+    for (let round = 0; round < count; round++) {
+      coordinator.rebalance(1 + (round % 2));
+      coordinator.sample(1, { offset: 0, end: 0 });
+    }
+  };
+  rebalanceAndSample(1);
+  expect(coordinator.histories.groupsToCopy()).toEqual([]);
+  rebalanceAndSample(10);
+  const copies = coordinator.histories.groupsToCopy().map((groupId) => coordinator.histories.describe(groupId, 0)!);
+
+  coordinator.histories = new GroupHistories({ monotonic: () => coordinator.now });
+  coordinator.histories.storeCopies(1, copies);
+
+  expect(coordinator.sample(1, { offset: 0, end: 0 })).toEqual(['(rebalancing)']);
+  coordinator.sample(90, { offset: 0, end: 0 });
+  expect(coordinator.histories.groupsToCopy()).toEqual([]);
 });
 
 test('the history keeps the last hour, and has no lag before the first commit', () => {

@@ -117,11 +117,15 @@ export class GroupHistories {
   }
 
   /**
-   * Ids of the groups that have records waiting to be consumed. Other brokers copy the histories of these groups, to continue the lag
-   * diagnosis after a coordinator failover.
+   * Ids of the groups whose past matters for the lag diagnosis: records are waiting, or the group has lately rebalanced more than once.
+   * Other brokers copy the histories of these groups, to continue the diagnosis after a coordinator failover.
    */
-  groupsThatWait(): string[] {
-    return [...this.#groups].flatMap(([groupId, { partitions }]) => (partitions.some(({ waitingMs }) => waitingMs >= 0) ? [groupId] : []));
+  groupsToCopy(): string[] {
+    return [...this.#groups]
+      .filter(
+        ([groupId, { partitions }]) => partitions.some(({ waitingMs }) => waitingMs >= 0) || this.#recentRebalances(groupId).length > 1,
+      )
+      .map(([groupId]) => groupId);
   }
 
   partitionsOf(groupId: string): readonly PartitionFacts[] {
@@ -146,10 +150,15 @@ export class GroupHistories {
       sampleAgeMs: ageOf(this.#times.newest(1)[0]!),
       ...group.membership,
       readsWithoutMembers: now - group.readWithoutMembersAt < readerTimeoutMs,
-      rebalanceAgesMs: (this.#rebalances.get(idKey(groupId))?.times ?? []).map(ageOf).filter((ageMs) => ageMs < maxRebalanceAgeMs),
+      rebalanceAgesMs: this.#recentRebalances(groupId).map(ageOf),
       throttles: group.throttles,
       partitions: group.partitions.map((facts) => ({ ...facts, lags: facts.lags.slice(-Math.max(1, maxSamples)) })),
     };
+  }
+
+  #recentRebalances(groupId: string): number[] {
+    const now = this.#clock.monotonic();
+    return (this.#rebalances.get(idKey(groupId))?.times ?? []).filter((time) => now - time < maxRebalanceAgeMs);
   }
 
   #rebalancesOf(groupId: string): Rebalances {

@@ -23,7 +23,7 @@ const handleDescribeGroupHistory = handler(
   describeGroupHistory,
   { versions: '0', access: 'per resource' },
   async ({ groupIds, maxSamples }, { caller }, { groupHistories, clock }: { groupHistories: GroupHistories; clock: Clock }) => {
-    const histories = await clock.scheduler.map(groupIds ?? groupHistories.groupsThatWait(), (group) => {
+    const histories = await clock.scheduler.map(groupIds ?? groupHistories.groupsToCopy(), (group) => {
       const mayDescribe =
         caller.mayAsFilter('describe', { group }) &&
         [...groupHistories.topicsOf(group)].every((topic) => caller.mayAsFilter('describe', { topic }));
