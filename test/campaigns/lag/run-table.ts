@@ -138,7 +138,9 @@ function judge(row: Row, isFailover: boolean): string[] {
     const wrong = samples.flatMap((sample) => {
       const isDisrupted = cutOff !== undefined && sample.seconds >= cutOff.seconds;
       const passing = isDisrupted ? causesOfCutOff : isFailover ? [] : (situation.atFirst ?? []);
-      const allowed = [...accepted, ...(settled.includes(sample) ? [] : passing), ...(sample.isCutOff ? ['no-members'] : [])];
+      // The speed is measured between commits. So it includes the time without a coordinator, until the next long batch has ended.
+      const lasting = [...(isDisrupted && situation.hasLongBatches ? ['slow'] : []), ...(sample.isCutOff ? ['no-members'] : [])];
+      const allowed = [...accepted, ...(settled.includes(sample) ? [] : passing), ...lasting];
       return (sample.causes ?? [])
         .filter(({ cause, nextStep }) => !allowed.includes(cause) || (cause !== 'stuck' && /to skip/i.test(nextStep)))
         .map(({ cause, evidence }) => `says ${cause} after ${sample.seconds} s: ${evidence}`);
