@@ -61,7 +61,8 @@ test('an idle period of a few seconds does not discard optimized code', async ()
     const idle = () => { Array.from({ length: 10_000 }, (_, i) => ({ i })); return sleep(100); };
     class Batch { constructor(size) { this.size = size; this.records = size >> 4; } }
     const countRecords = (batch) => batch.size + batch.records;
-    const isOptimized = () => (%GetOptimizationStatus(countRecords) & 16) !== 0;
+    // V8 sets bit 3 for both of its compilers. Bit 4 means Maglev, and is cleared when TurboFan takes over.
+    const isOptimized = () => (%GetOptimizationStatus(countRecords) & 8) !== 0;
     let garbage = Array.from({ length: 1_000_000 }, (_, i) => ({ i }));
     garbage = undefined;
     // Wait for the first release before starting the load. Keep allocating, because allocations trigger the collection.
