@@ -54,7 +54,7 @@ import { createRejectionListener } from './unhandled-errors.ts';
 /** How long to wait for other brokers before "Broker 1 running on :8080" is printed anyway. */
 const readinessTimeoutMs = 1500;
 
-/** How much longer that line waits for a broker that has found the others, and is only slow. */
+/** Additional wait before that line is printed, while the broker is still joining a reachable cluster. */
 const joinTimeoutMs = 10_000;
 
 /** How long the members of an open cluster may need to send a rejoin request to a broker that has come back with an empty disk. */
@@ -209,7 +209,7 @@ export function serveBroker(
             });
             if (!ready) return;
           }
-          // A topic that is created before this broker has joined gets no partition here.
+          // Wait until this broker is unfenced, because a fenced broker leads no partition of a new topic.
           if (!ready) ready = await broker.status.whenJoined(platform.clock, joinTimeoutMs);
           if (ready) await securing;
           // Print nothing if `up` started this broker, because `up` prints a single message when all of its brokers are ready.

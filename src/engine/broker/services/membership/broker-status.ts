@@ -131,14 +131,14 @@ export class BrokerStatus {
     return (await this.whenReady(clock, timeoutMs)) || (this.#isAboutToFound && this.whenReady(clock, formationGraceMs + timeoutMs));
   }
 
-  /** Like {@link whenReady}, but returns false as soon as this broker lacks more than time: other brokers, or a disk that accepts writes. */
+  /** Like {@link whenReady}, but gives up if peers are unreachable and no controller is known, the disk fails, or the broker is retired. */
   whenJoined(clock: Clock, timeoutMs: number): Promise<boolean> {
     const { raft, disk } = this.#options;
     const lacksPeers = () => raft.leader.leaderId === -1 && raft.unreachablePeers.size > 0;
     return this.whenReady(clock, timeoutMs, () => lacksPeers() || disk.wantsFence || this.isRetired);
   }
 
-  /** Waits until this broker can serve requests. Returns false after a timeout, if the broker is stopping, or if `givesUp` says so. */
+  /** Waits until this broker can serve requests. Returns false after a timeout, if the broker is stopping, or if `givesUp` returns true. */
   async whenReady(clock: Clock, timeoutMs: number, givesUp = () => false): Promise<boolean> {
     const deadline = clock.monotonic() + timeoutMs;
     while (!this.readiness().ready) {
