@@ -45,6 +45,16 @@ export class ClientGroup {
     this.#written += messages.length;
   }
 
+  /** Starts the first `count` group members, at the same time if the client allows it. The topic must have records. */
+  async start(count: number): Promise<void> {
+    if (this.#program.startsAlone) {
+      this.join(1);
+      // The commit follows the member's second heartbeat on the same connection.
+      await until(() => this.events.some(({ type }) => type === 'committed'), { forMs: 120_000, details: () => this.#errorOutput() });
+    }
+    this.join(count - this.members.length);
+  }
+
   /** Starts `count` group members. @param program the program of another client, for a group with different clients */
   join(count: number, program = this.#program): void {
     for (let i = 0; i < count; i++) {

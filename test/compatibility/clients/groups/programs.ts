@@ -27,6 +27,11 @@ export interface MemberProgram {
    * committed offsets may then decrease.
    */
   readonly isStale?: boolean;
+  /**
+   * True if the client's second heartbeat lists no partitions, although it then takes those of its first assignment. If another member
+   * joins before that heartbeat arrives, the coordinator gives them away, as Apache Kafka does. So the first member must start alone.
+   */
+  readonly startsAlone?: boolean;
 }
 
 /** Builds the command of a group member. `more` follows the arguments bootstrap, topic and group. */
@@ -57,7 +62,10 @@ export const memberPrograms: Readonly<Record<string, readonly MemberProgram[]>> 
   'librdkafka and Python': [
     ...memberProgram(pythonProgram('confluent-kafka, eager', 'confluent_group.py'), 'range'),
     ...memberProgram(pythonProgram('confluent-kafka, cooperative', 'confluent_group.py'), 'cooperative-sticky'),
-    ...memberProgram(pythonProgram('confluent-kafka, consumer protocol', 'confluent_group.py'), 'consumer'),
+    ...memberProgram(pythonProgram('confluent-kafka, consumer protocol', 'confluent_group.py'), 'consumer').map((program) => ({
+      ...program,
+      startsAlone: true,
+    })),
     ...memberProgram(pythonProgram('aiokafka', 'aiokafka_group.py')),
     // Start kcat last. The test timestamps its output on arrival, and spawning the other clients would delay that.
     ...(thirdParty.kcat === undefined ? [] : [kcat]),

@@ -55,7 +55,7 @@ describe.each(Object.entries(memberPrograms))('consumer groups of clients for %s
     })();
 
     await all((clientGroup) => clientGroup.write(producer, 10));
-    for (const clientGroup of clientGroups) clientGroup.join(3);
+    await all((clientGroup) => clientGroup.start(3));
     await all((clientGroup) => clientGroup.waitUntilAllRead());
     await all((clientGroup) => clientGroup.waitUntilShared(3));
     await all((clientGroup) => clientGroup.members[0]!.kill());

@@ -85,6 +85,13 @@ export const groupChangeCases: readonly ComparisonCase[] = [
   beat('that unsubscribes', 'revoking', { memberEpoch: 2, subscribedTopicNames: [], topicPartitions: null }),
   describeGroup('during a revocation', 'revoking'),
 
+  // librdkafka's second heartbeat lists no partitions. If another member joins before it arrives, it counts as a revocation.
+  ...createClassicGroup('overtaken'),
+  beat('that gets all partitions', 'overtaken', { instanceId: 'classic', subscribedTopicNames: [topic, 'never-created'] }),
+  beat('that overtakes the next one of the owner', 'overtaken', { memberId: 'second' }),
+  beat('that lists none of its partitions', 'overtaken', { memberEpoch: 2, subscribedTopicNames: null }),
+  beat('that gets an unlisted partition', 'overtaken', { memberId: 'second', memberEpoch: 3, subscribedTopicNames: null }),
+
   beat('with an empty regular expression', 'unsubscribed', byRegex('')),
   beat('with a new regular expression', 'matching', byRegex('migrate.')),
 ];
