@@ -136,7 +136,7 @@ function withPatterns({ files, folders = [], ...options }: Project, index: numbe
   if (files !== undefined) return { extends: true, test: { ...options, include: files } };
   const bySuffix = suffixes.includes(options.name) ? [`{src,simulator,test,benchmarks}/**/*.${options.name}.test.ts`] : [];
   const earlierFolders = projects.slice(0, index).flatMap((earlier) => earlier.folders ?? []);
-  // The installed clients include whole systems. Searching them for tests would delay each start by many seconds.
+  // The installed clients include root file systems. Searching them for tests would delay each start by many seconds.
   const exclude = [...configDefaults.exclude, '**/.cache/**', ...listedFiles, ...earlierFolders.map(filesIn)];
   return { extends: true, test: { ...options, include: [...folders.map(filesIn), ...bySuffix], exclude } };
 }

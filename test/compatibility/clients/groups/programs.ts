@@ -29,7 +29,7 @@ export interface MemberProgram {
   readonly isStale?: boolean;
   /**
    * True if the client's second heartbeat lists no partitions, although it then takes those of its first assignment. If another member
-   * joins before that heartbeat arrives, the coordinator gives them away, as Apache Kafka does. So the first member must start alone.
+   * joins before that heartbeat arrives, the coordinator reassigns them, as Apache Kafka does. So the first member must start alone.
    */
   readonly startsAlone?: boolean;
 }
