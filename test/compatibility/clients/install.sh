@@ -228,7 +228,9 @@ install_testcontainers() {
 # QEMU comes from Debian 13, whose build is static. Python comes from conda-forge, because that of Debian 13 is too old.
 unpack_arm64() (
   set -e
-  rm -rf --one-file-system .cache/arm64 && mkdir -p .cache/arm64/{bin,handlers} && cd -P .cache/arm64
+  rm -rf --one-file-system .cache/arm64
+  mkdir -p .cache/arm64/{bin,handlers}
+  cd -P .cache/arm64
   options=(--mode=root --variant=extract --aptopt='APT::Sandbox::User "root"' --keyring=/usr/share/keyrings/debian-archive-keyring.gpg)
   unpack() { unshare --mount mmdebstrap "${options[@]}" "$@"; }
   unpack --include=qemu-user trixie qemu
