@@ -59,6 +59,26 @@ test.skipIf(!hasChromium)('the list starts with the newest record, and loads old
   await page.getByText('250 records.').waitFor();
 });
 
+test.skipIf(!hasChromium).each(['newest', 'oldest', 'keys'])('a double click on "Load more" repeats no record: %s', async (from) => {
+  const topic = `clicked-${from}`;
+  await client.createTopic({ name: topic, partitions: 1, replicationFactor: 3 });
+  await write(topic, [...Array(150).keys()]);
+  const page = await browser.open(cluster.url(1, `/console/topics/${topic}/records?from=${from}`), {
+    viewport: { width: 1000, height: 12_000 },
+  });
+  await page.getByRole('button', { name: 'Load more' }).waitFor();
+
+  // Both clicks come before the page renders again.
+  await page.getByRole('button', { name: 'Load more' }).evaluate((button: { click(): void }) => {
+    button.click();
+    button.click();
+  });
+  await page.getByRole('button', { name: 'Load more' }).waitFor({ state: 'detached' });
+
+  expect(await page.locator('.list-status [aria-live=polite]').innerText()).toMatch(/^150 (records|keys in 150 of 150 offsets)\.$/);
+  await expect.poll(async () => (await shownValues(page)).map(Number).toSorted((a, b) => a - b)).toEqual([...Array(150).keys()]);
+});
+
 test.skipIf(!hasChromium)('HTML and scripts in keys, values and headers appear as text', async () => {
   await createTopic('hostile');
   await client.writeRecords({ topic: 'hostile', records: [{ key: html, value: html, headers: [[html, html]] }] });

@@ -11,16 +11,19 @@ export class RecordSearch {
   status: SearchStatus = 'searching';
   error: Error | undefined;
   readonly #onChange: () => void;
-  #controller = new AbortController();
+  /** Stops the running read. Undefined between reads. */
+  #reading: AbortController | undefined;
 
   constructor(topic: string, query: RecordQuery, onChange: () => void) {
     this.source = createSource(api, topic, query);
     this.#onChange = onChange;
   }
 
+  /** Reads the next page, unless a read is running. The view lags behind {@link status}, so a double click calls this twice. */
   async continue(): Promise<void> {
+    if (this.#reading !== undefined) return;
     const controller = new AbortController();
-    this.#controller = controller;
+    this.#reading = controller;
     this.status = 'searching';
     this.error = undefined;
     this.#onChange();
@@ -30,10 +33,11 @@ export class RecordSearch {
       this.status = 'stopped';
       if (!controller.signal.aborted) this.error = error as Error;
     }
+    this.#reading = undefined;
     this.#onChange();
   }
 
   stop(): void {
-    this.#controller.abort();
+    this.#reading?.abort();
   }
 }

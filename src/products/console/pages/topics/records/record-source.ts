@@ -17,7 +17,7 @@ export interface RecordSource {
   /** How many records were compared with the filter. */
   readonly progress: { readonly scanned: number; readonly total: number };
   /**
-   * Finds about 100 more records. After an error or an abort, the next call continues.
+   * Finds about 100 more records. After an error or an abort, the next call continues. Calls must not overlap.
    * @returns true if there are no more records
    */
   readMore(signal: AbortSignal, onChange: () => void): Promise<boolean>;
