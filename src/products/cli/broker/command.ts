@@ -38,8 +38,9 @@ export function addBrokerCommand(program: Command): void {
     .addHelpText(
       'after',
       `
-Prints "Broker <ID> running on :<port>" on stdout when the broker can serve requests, or after 1.5 s if it is still waiting for other
-brokers. With --init, it prints the line only when the file is applied. Logs go to stderr.
+Prints "Broker <ID> running on :<port>" on stdout when the broker can serve requests, or after 1.5 s if it cannot reach the other
+brokers. If it is still joining them, it waits up to 10 s more. With --init, it prints the line only when the file is applied.
+Logs go to stderr.
 SIGINT (Ctrl-C) or SIGTERM shuts the broker down cleanly. A second signal stops it immediately.
 
 Examples, one per terminal, in any order:
