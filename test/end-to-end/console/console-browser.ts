@@ -24,7 +24,8 @@ export class ConsoleBrowser implements AsyncDisposable {
       headless: false,
       env: { ...process.env, DISPLAY: display, DBUS_SESSION_BUS_ADDRESS: 'disabled:' },
     };
-    const args = [...chromiumArguments, ...extraArguments];
+    // On a busy machine, Chromium sometimes ends the animated scroll of a key before it has moved.
+    const args = [...chromiumArguments, '--disable-smooth-scrolling', ...extraArguments];
     return new ConsoleBrowser(await chromium.launch({ executablePath: chromiumPath, args, handleSIGTERM: false, ...headed }));
   }
 
