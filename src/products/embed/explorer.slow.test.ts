@@ -105,6 +105,47 @@ test('after a failed commit, only the new instance gets the record again, even i
   expect(deliveries).toEqual([1, 1]);
 });
 
+test.each([
+  { late: 'the broker sends it late', minBytes: 1_000, readMs: 0 },
+  { late: 'the client reads it late', minBytes: 1, readMs: 300 },
+])('a record is handled before the restart that repeats it, although $late', async ({ minBytes, readMs }) => {
+  await using cluster = await startCluster({ topics });
+  const exploring = cluster.explore(
+    async (run) => {
+      let handled = 0;
+      await run.start(async () => {
+        let isStopping = false;
+        const kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
+        const consumer = kafka.consumer({ groupId: 'counter', minBytes, maxWaitTimeInMs: 500 });
+        await consumer.subscribe({ topic: 'orders', fromBeginning: true });
+        await consumer.run({
+          eachBatchAutoResolve: false,
+          async eachBatch({ batch, resolveOffset }) {
+            if (readMs > 0) await pause(readMs);
+            // Like the clients themselves, begin no record during a stop.
+            if (isStopping) return;
+            handled += batch.messages.length;
+            resolveOffset(batch.lastOffset());
+          },
+        });
+        return () => {
+          isStopping = true;
+          return consumer.disconnect();
+        };
+      });
+      await cluster.produce('orders', 'paid');
+      await cluster.waitFor.lag('counter', 0);
+      expect(handled).toBe(1);
+    },
+    { fault: 'redelivery:orders-0@0' },
+  );
+
+  await expect(exploring).rejects.toMatchObject({
+    faults: ['redelivery:orders-0@0'],
+    message: expect.stringContaining('expected 2 to be 1'),
+  });
+});
+
 test('topics that were created before the exploration exist in each run', async () => {
   await using cluster = await startCluster({ config: { 'auto.create.topics.enable': false } });
   await cluster.createTopics(topics);

@@ -80,7 +80,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
           void progress.play(async () => {
             // Restart the service when it begins to commit, or when it is idle. Do not wait for an auto-commit, because a client with
             // auto-commit also commits when it stops.
-            await progress.until(() => phase !== 'handling' || progress.isQuiet(), clientTimerMs);
+            await progress.until(() => phase !== 'handling' || progress.isIdle(), clientTimerMs);
             await restartAndEnd(stage, clientTimerMs, () => (phase = 'over'));
           });
           return undefined;

@@ -19,3 +19,19 @@ test.each([
 
   expect(progress.silentMs).toBe(times.silentMs);
 });
+
+test('the silence before a script does not count as silence during it', async () => {
+  let now = 0;
+  const direct = { clock: { monotonic: () => now } } as never;
+  const progress = new Progress({ direct } as never, new Trace(direct, undefined as never), undefined as never, {});
+  const answers: boolean[] = [];
+
+  now = 5_000;
+  await progress.play(async () => {
+    answers.push(progress.isQuiet());
+    now += progress.quietMs;
+    answers.push(progress.isQuiet());
+  });
+
+  expect(answers).toEqual([false, true]);
+});

@@ -95,7 +95,8 @@ export class Progress {
 
   /** Runs a script of the fault. In the meantime, the test's waits neither return nor time out. The promise never rejects. */
   play(script: () => Promise<unknown>): Promise<void> {
-    this.#at.changed = this.#trace.now;
+    // Silence before the script says nothing about how the services react to it.
+    this.noteChange();
     const playing = script()
       .then(
         () => {},
@@ -118,7 +119,7 @@ export class Progress {
     this.#at.polled = this.#trace.now;
     // Ignore a partition that nobody fetches yet, because the test may start its service later.
     const hasCaughtUp = !this.findBehind().some((partition) => this.#trace.fetched.has(partition));
-    const isSettled = !this.isPlaying && hasCaughtUp && (await this.#isIdle(Math.max(this.quietMs, this.#silenceMs))) && !this.isPlaying;
+    const isSettled = !this.isPlaying && hasCaughtUp && (await this.isIdle(Math.max(this.quietMs, this.#silenceMs))) && !this.isPlaying;
     if (!isSettled) return false;
     this.#at.waited = this.#trace.now;
     this.#at.idle = Math.min(this.#trace.now, this.#trace.activeAt + this.quietMs);
@@ -175,7 +176,7 @@ export class Progress {
 
   /** Waits until the services have handled their records, as far as the brokers can tell. */
   async untilIdle(): Promise<void> {
-    await this.until(() => this.#isIdle(), times.patienceMs.full);
+    await this.until(() => this.isIdle(), times.patienceMs.full);
   }
 
   /** Waits until the services fetch a partition, and have handled all input so far. A slow handler also looks idle, but has not committed. */
@@ -241,7 +242,7 @@ export class Progress {
    * Whether the services are idle. The most reliable sign is that they have fetched and committed all input. Otherwise, they count as idle
    * after a period without activity.
    */
-  async #isIdle(quietMs = this.quietMs): Promise<boolean> {
+  async isIdle(quietMs = this.quietMs): Promise<boolean> {
     const { now, deliveredAt, sent, deliveries } = this.#trace;
     const expectedMs = Math.max(times.evidenceMs, quietMs);
     if (this.isQuiet(expectedMs) || now - Math.max(this.#at.changed, deliveredAt) > times.settleMs + expectedMs) return true;
