@@ -76,7 +76,8 @@ export async function checkEmbeddedClusters({ runtime: [program, ...first], cwd,
   const { code, stdout, stderr } = await run(program, [...first, 'embedded.mjs'], { cwd, env, timeoutMs: 200_000 });
 
   expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-  expect(JSON.parse(stdout)).toEqual({ memory: read, disk: read, tls: ['orders'] });
+  const { notes, ...results } = JSON.parse(stdout) as { notes: string[] };
+  expect(results, notes.join('\n')).toEqual({ memory: read, disk: read, tls: ['orders'] });
 }
 
 /** Returns the line of `doctor` about the optimizations. */

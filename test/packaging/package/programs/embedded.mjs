@@ -9,10 +9,12 @@ globalThis.setTimeout = (callback, delayMs = 0, ...args) => setTimeout(callback,
 
 const codecs = ['gzip', 'snappy', 'lz4', 'zstd'];
 const values = (records) => records.map(({ value }) => value);
-const results = {};
+// A record can appear twice because kafkajs has retried it, or because it was read twice. The notes tell which.
+const results = { notes: [] };
+const noteError = ({ log }) => results.notes.push(`kafkajs, ${log.broker}: ${log.message} ${log.error ?? ''}`);
 
 async function sendWithKafkajs(settings, topics) {
-  const kafka = new kafkajs.Kafka({ ...settings, logLevel: kafkajs.logLevel.NOTHING });
+  const kafka = new kafkajs.Kafka({ ...settings, logLevel: kafkajs.logLevel.ERROR, logCreator: () => noteError });
   const producer = kafka.producer();
   await producer.connect();
   for (const topic of topics) await producer.send({ topic, compression: kafkajs.CompressionTypes.GZIP, messages: [{ value: topic }] });
@@ -35,10 +37,12 @@ for (const storage of ['memory', 'disk']) {
   const search = await fetch(`${cluster.httpUrl}/v1/topics/orders/records?from=earliest&contains=http`);
   await cluster.broker(2).stop();
   await cluster.broker(2).start();
+  const decompressed = (await Promise.all(codecs.map((codec) => cluster.records(codec)))).flat();
+  results.notes.push(`${storage}: ${decompressed.map(({ topic, offset }) => `${topic} at offset ${offset}`).join(', ')}`);
   results[storage] = {
     consumed,
     found: values((await search.json()).records),
-    decompressed: values((await Promise.all(codecs.map((codec) => cluster.records(codec)))).flat()),
+    decompressed: values(decompressed),
     console: (await fetch(cluster.httpUrl, { headers: { accept: 'text/html' } })).status,
   };
   await cluster.close();
