@@ -118,7 +118,7 @@ describe('the web console in front of Apache Kafka', { timeout: 120_000 }, () =>
     await page.getByLabel('Type the name').fill('orders');
     await page.getByRole('dialog').getByRole('button', { name: 'Delete topic' }).click();
 
-    await page.getByRole('heading', { name: 'Topics' }).waitFor();
+    await page.getByRole('heading', { name: 'Topics', exact: true }).waitFor();
     await expect(api.getTopic({ topic: 'orders' })).rejects.toThrow('orders');
   });
 });
